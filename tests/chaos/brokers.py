@@ -18,7 +18,7 @@ from services import Service
 from sites import BROKER_SETTINGS
 from tcp_proxy import TcpProxy
 from watch import Watch
-from wire_client import Client, Refused
+from wire_client import Client, Refused, errors_in
 
 BROKERS, ADDED_BROKER, LINK_BROKER = (1, 2, 3), 4, 100
 REPLICAS = len(BROKERS)
@@ -34,8 +34,19 @@ messages.FLEXIBLE_FROM[REASSIGN] = 0
 class DirectClient(Client):
     """Goes around the proxies, so faults of the network hit only the program and the brokers."""
 
+    def __init__(self, address: str) -> None:
+        super().__init__(address)
+        self._leaders: dict[tuple[str, int], str | None] = {}  # until the next error
+
     def call_once(self, api: int, body: bytes, address: str | None = None) -> Message:
-        return super().call_once(api, body, address and address.replace(PROXY_HOST, "127.0.0.1"))
+        response = super().call_once(api, body, address and address.replace(PROXY_HOST, "127.0.0.1"))
+        if address and errors_in(response):
+            self._leaders = {}
+        return response
+
+    def _leader(self, topic: str, index: int) -> str | None:
+        self._leaders[topic, index] = leader = self._leaders.get((topic, index)) or super()._leader(topic, index)
+        return leader
 
 
 class Cluster:

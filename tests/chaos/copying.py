@@ -41,7 +41,7 @@ class Copying:
                                  "--target-config", config, "--group-id", f"{applications.prefix}mirrors", "--replication-factor", REPLICAS,
                                  "--on-gap", f"{self._fleeting}=continue") for number in (1, 2)]
         self._backup = Service(workspace, watch, "backup", "backup", "--bootstrap-server", east.bootstrap, "--config", config, *topics,
-                               "--group", self._group, "--interval", "1s", "--to", *self._store.location)
+                               "--group", self._group, "--interval", "2s", "--to", *self._store.location)
         self._follow = Service(workspace, watch, "follow", "follow", "--bootstrap-server", east.bootstrap, "--config", config, *topics,
                                "--log-dir", self._followed)
         self._jobs = [*self._mirrors, self.link.service, self._backup, self._follow]
@@ -224,7 +224,7 @@ class Copying:
         operator.run("restore --target", command, families)
         read = functools.partial(west.read, source.topics, self._group, RESTORED)
         watch.until_clean("records", "the restored topics", lambda: judge.of_copy(source, read(), same_offsets=False))
-        operator.pass_gate("the restored topics", *location, *command[len(location) + 1:], "--records")
+        operator.pass_gate("the restored topics", self._store.directory, *command[len(location) + 1:], "--records")
         operator.insist("restore --apply-retention", [*command[:-2], "--apply-retention"])
         watch.until_clean("settings", "the restored topics", lambda: judge.of_settings(source, read()))
         watch.until_clean("replicas", "the restored topics", lambda: judge.of_replicas(west, west.topics(RESTORED)))

@@ -49,7 +49,7 @@ class Watch:
         line = f"{time.strftime('%X', time.gmtime())} {time.monotonic() - self._began:5.1f} s  {text}"
         self.story.append(line)
         if self._is_verbose:
-            print(line, flush=True)
+            print(f"{line}\n", end="", flush=True)  # in one piece
 
     def end(self) -> None:
         """Gives the other threads time to end. One that starts Kafka again would otherwise leave it running."""
