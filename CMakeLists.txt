@@ -137,6 +137,10 @@ target_include_directories(slipstream_log PUBLIC
 target_compile_definitions(slipstream_log PUBLIC
   BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
   BOOST_ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16)  # a fetch is as many coroutines deep: their memory is used again
+# Boost does this on x86 only. Elsewhere it deletes its thread-local key at exit, under threads that still run.
+if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|i.86)$")
+  target_compile_definitions(slipstream_log PUBLIC BOOST_ASIO_HAS_THREAD_KEYWORD_EXTENSION=1)
+endif()
 
 slipstream_folder(throttle slipstream_log)
 slipstream_folder(session slipstream_log)
