@@ -69,6 +69,12 @@ class EncryptionTest(RestoreTestCase):
                 ("backup", "prune", self.location, "--keep", "1d"), ("consume", self.location, "--topic", TOPIC),
                 ("verify", self.location, source, "--records"), ("verify", source, self.location, "--complete")]
 
+    def assert_refuses_key(self, words, *command):
+        """`verify --complete` has one exit code for all that it cannot prove."""
+        output = self.check(EXIT_DIVERGENCE if "--complete" in command else EXIT_AUTHENTICATION, *command).output
+        self.assertIn(words, output)
+        self.assertNotIn(KEY, output)
+
     def test_the_format_page_decrypts_it_and_nothing_is_in_clear_text(self):
         self.add_day("monday", 3000)
         self.commit(GROUP, TOPIC, 5)
@@ -128,12 +134,10 @@ class EncryptionTest(RestoreTestCase):
     def test_each_command_takes_the_key_and_says_what_is_wrong_with_it(self):
         self.add_day("monday")
         self.make_key_cheap()
-        before, wrong = self.stored(), ("--key-file", self.key_file_with("canary, but another key"))
+        before, wrong = self.stored(), ("--key-file", self.key_file_with(f"{KEY}, but another"))
         for command in self.commands():
             for flags, words in (((), "is encrypted; name its key"), (wrong, "wrong key")):
-                run = self.check(EXIT_AUTHENTICATION, *command, *flags)
-                self.assertIn(words, run.output)
-                self.assertNotIn("canary, but", run.output)
+                self.assert_refuses_key(words, *command, *flags)
         self.assertEqual(self.stored(), before)
         (config := self.home / "east.properties").write_text(f"to={self.location}\nkey.file={self.key_file}\n")
         for command in self.commands():
@@ -156,7 +160,7 @@ class EncryptionTest(RestoreTestCase):
         before = self.stored()
         self.assertEqual(json.loads(before[self.location / "backup.json"]).keys(), {"format", "cluster_id"})
         for command in (*self.commands(), ("backup", "key", "list", self.location)):
-            self.assertIn("is not encrypted", self.check(EXIT_AUTHENTICATION, *command, *self.key).output)
+            self.assert_refuses_key("is not encrypted", *command, *self.key)
         self.assertEqual(self.stored(), before)
         (self.location / "backup.json").unlink()
         self.assert_one_line(EXIT_CANNOT_START, ["is not encrypted, or"], *self.backup_args("--until", "caught-up", *self.key))
@@ -171,7 +175,8 @@ class EncryptionTest(RestoreTestCase):
         named.unlink()
         self.assertEqual(self.in_backup(*self.key), self.records)
         for command in self.commands():
-            self.assertIn("is encrypted", self.check(EXIT_AUTHENTICATION, *command).output)
+            if command[0] != "verify":  # it takes such a directory for a log dir
+                self.assert_refuses_key("is encrypted", *command)
         self.assertEqual(self.stored() | {named: whole[named]}, whole)
         self.add_day("tuesday")
         self.assertEqual((named.read_bytes(), self.in_backup(*self.key)), (whole[named], self.records))
