@@ -26,6 +26,7 @@ install(DIRECTORY include/slipstream/ ${PROJECT_BINARY_DIR}/released/ log thrott
   REGEX "/fetcher/source/(subscription|watched_topics|missing_topics|leaderless_watch)[.]h$" EXCLUDE)
 install(FILES docs/develop/embedding.md docs/develop/c-interface.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
+install(DIRECTORY embed/go DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev/embed ${not_by_default})  # go-broker imports it
 
 # Its paths are relative to the file, because `cmake --install --prefix` and the tar choose the prefix later.
 file(RELATIVE_PATH pc_to_includedir ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})

@@ -5,6 +5,7 @@
 #   all    only --all runs it
 #   kafka  needs a JVM
 #   disk   needs root and loop devices
+#   bindings  needs Rust and Go
 # The COST of a test is about the seconds that it takes. ctest starts the most costly tests first.
 find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -135,6 +136,7 @@ add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(kafka)
 add_subdirectory(backup)
+add_subdirectory(bindings)
 add_subdirectory(chaos)
 add_subdirectory(controller)
 add_subdirectory(disk)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 const (

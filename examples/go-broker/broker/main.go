@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"slipstream.example/go-broker/cluster"
-	"slipstream.example/go-broker/slipstream"
 	"slipstream.example/go-broker/wire"
+	"slipstream.example/slipstream"
 )
 
 type broker struct {
@@ -48,9 +48,9 @@ func main() {
 		LogDir:             *dir,
 		Listen:             net.JoinHostPort(clients.Addr().(*net.TCPAddr).IP.String(), "0"),
 		Properties:         fmt.Sprintf("min.insync.replicas=%d\n", cluster.MinISR),
-		OnNotice:           func(text string) { log.Print(text) },
+		OnNotice:           func(notice slipstream.Notice) { log.Print(notice.Message) },
 		OnISRChange:        func(change slipstream.ISRChange) { go b.changeISR(change) },
-		OnReadable:         b.readable.wake,
+		OnReadable:         func([]slipstream.Partition) { b.readable.wake() },
 		OnTransactionCheck: func(check slipstream.TransactionCheck) { go b.checkTransaction(check) },
 	})
 	exitOn(err)

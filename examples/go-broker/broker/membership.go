@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slipstream.example/go-broker/cluster"
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 const heartbeatInterval = 100 * time.Millisecond

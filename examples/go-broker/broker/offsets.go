@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 // listOffsets tells a consumer where to begin: at the start, at the end, or at a time.

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 // produce appends to all partitions of the request at once. Slipstream checks each batch, its producer and its transaction.

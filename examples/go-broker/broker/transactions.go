@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"slipstream.example/go-broker/cluster"
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 // checkTransaction asks the coordinator before Slipstream appends the first batch of a transaction to a partition.

@@ -6,7 +6,7 @@ import (
 	"net/rpc"
 	"time"
 
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 // MinISR is the min.insync.replicas of all topics.

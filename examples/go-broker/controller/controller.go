@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"slipstream.example/go-broker/cluster"
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 // Controller keeps the state of the cluster. Slipstream's functions make each decision about a partition.

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"slipstream.example/go-broker/slipstream"
 	"slipstream.example/go-broker/wire"
+	"slipstream.example/slipstream"
 )
 
 const markerTimeout = 3 * time.Second

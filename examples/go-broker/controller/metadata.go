@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 const controllerID = 0

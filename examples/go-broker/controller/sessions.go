@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slipstream.example/go-broker/cluster"
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 // A broker is dead after 3 seconds without a heartbeat. They are counted in ticks, so that a pause of the controller kills nobody.

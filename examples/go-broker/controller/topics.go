@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"slipstream.example/go-broker/cluster"
-	"slipstream.example/go-broker/slipstream"
+	"slipstream.example/slipstream"
 )
 
 const partitionsMax = 1000 // of a topic

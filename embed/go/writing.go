@@ -25,6 +25,9 @@ type Appended struct{ Offset, LogAppendTime, LogStart int64 }
 func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) {
 	var transactionalID *C.char
 	if request.TransactionalID != nil {
+		if err := checkTexts(*request.TransactionalID); err != nil {
+			return appended, err
+		}
 		transactionalID = cString(*request.TransactionalID)
 	}
 	batch := unsafe.SliceData(request.Batch)
@@ -43,6 +46,14 @@ func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) 
 	return appended, err
 }
 
+// DeleteRecords deletes the records below offset; -1: below the high watermark.
+func (r *Replicas) DeleteRecords(partition Partition, offset int64) error {
+	name := partition.toC()
+	return r.call(func(e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_replicas_delete_records(r.handle, &name, C.int64_t(offset), e)
+	})
+}
+
 // TransactionCheck asks whether a producer has added a partition to its open transaction.
 type TransactionCheck struct {
 	ID              uint64 // for AnswerCheck
@@ -58,7 +69,7 @@ func transactionCheckFromC(c *C.slipstream_transaction_check) TransactionCheck {
 
 // AnswerCheck passes the coordinator's error code to the Append that waits for it; 0: it may go on.
 func (r *Replicas) AnswerCheck(id uint64, kafkaError int16) error {
-	return call(func(e *C.slipstream_error) C.slipstream_code {
+	return r.call(func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_replicas_answer(r.handle, C.uint64_t(id), C.int32_t(kafkaError), e)
 	})
 }

@@ -3,7 +3,10 @@ package slipstream
 // #include <slipstream/slipstream.h>
 import "C"
 
-import "unsafe"
+import (
+	"math"
+	"unsafe"
+)
 
 // ReadRequest is one partition of a Fetch request.
 type ReadRequest struct {
@@ -31,7 +34,7 @@ func (r *Replicas) Read(request ReadRequest) (Fetched, error) {
 		c := C.slipstream_read_request{
 			size: C.sizeof_slipstream_read_request, tag: tag, partition: request.Partition.toC(),
 			flags:  C.SLIPSTREAM_LEADER_ONLY | C.SLIPSTREAM_CHECK_LEADER_EPOCH | flagIf(request.ReadCommitted, C.SLIPSTREAM_READ_COMMITTED),
-			offset: C.int64_t(request.Offset), bytes_max: C.uint32_t(request.BytesMax), leader_epoch: C.int32_t(request.LeaderEpoch),
+			offset: C.int64_t(request.Offset), bytes_max: C.uint32_t(min(max(1, request.BytesMax), math.MaxInt32)), leader_epoch: C.int32_t(request.LeaderEpoch),
 		}
 		return C.slipstream_replicas_read(r.handle, &c, e)
 	}, func(event *C.slipstream_event) {
@@ -58,7 +61,7 @@ func (r *Replicas) ListOffset(partition Partition, timestamp int64, readCommitte
 		partition: partition.toC(), timestamp: C.int64_t(timestamp), leader_epoch: C.int32_t(leaderEpoch),
 	}
 	listed := C.slipstream_listed_offset{size: C.sizeof_slipstream_listed_offset, offset: -1, timestamp: -1, leader_epoch: -1}
-	err := call(func(e *C.slipstream_error) C.slipstream_code {
+	err := r.call(func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_replicas_list_offset(r.handle, &request, &listed, e)
 	})
 	return ListedOffset{int64(listed.offset), int64(listed.timestamp), int32(listed.leader_epoch)}, err
@@ -73,7 +76,7 @@ type EpochEnd struct {
 // FindEpochEnd finds the log's highest leader epoch up to epoch, and where it ends.
 func (r *Replicas) FindEpochEnd(partition Partition, epoch, leaderEpoch int32) (EpochEnd, error) {
 	name, found, end := partition.toC(), C.int32_t(-1), C.int64_t(-1)
-	err := call(func(e *C.slipstream_error) C.slipstream_code {
+	err := r.call(func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_replicas_find_epoch_end(r.handle, &name, C.int32_t(epoch), C.int32_t(leaderEpoch), &found, &end, e)
 	})
 	return EpochEnd{int32(found), int64(end)}, err

@@ -31,7 +31,7 @@ func first(ids []int32) *C.int32_t { return (*C.int32_t)(unsafe.SliceData(ids)) 
 func SpreadReplicas(brokers []int32, partitions int32, factor int16) (replicas [][]int32) {
 	spread := make([]C.slipstream_ids, partitions)
 	must(func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_controller_spread_replicas(first(brokers), C.size_t(len(brokers)), C.int32_t(partitions), C.int32_t(factor), &spread[0], e)
+		return C.slipstream_controller_spread_replicas(first(brokers), C.size_t(len(brokers)), C.int32_t(partitions), C.int32_t(factor), unsafe.SliceData(spread), e)
 	})
 	for i := range spread {
 		replicas = append(replicas, idsFromC(&spread[i]))

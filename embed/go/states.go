@@ -103,9 +103,10 @@ func storedFromC(c *C.slipstream_stored) Stored {
 	return stored
 }
 
+// idsToC keeps a count that is too high, so that the library refuses it.
 func idsToC(ids []int32) C.slipstream_ids {
 	c := C.slipstream_ids{count: C.uint32_t(len(ids))}
-	for i, id := range ids {
+	for i, id := range ids[:min(len(ids), ReplicasMax)] {
 		c.ids[i] = C.int32_t(id)
 	}
 	return c

@@ -1,0 +1,3 @@
+module slipstream.example/slipstream
+
+go 1.24

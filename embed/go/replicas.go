@@ -1,0 +1,160 @@
+package slipstream
+
+// #include <stdlib.h>
+// #include <slipstream/slipstream.h>
+import "C"
+
+import (
+	"sync"
+	"sync/atomic"
+	"unsafe"
+)
+
+// Options configure the replicas of one broker. The callbacks run on one goroutine, and must not wait: results wait for them.
+type Options struct {
+	BrokerID   int32
+	ClusterID  string
+	LogDir     string // or several, with commas
+	Listen     string // IP:PORT where followers fetch
+	Properties string // the text of a properties file
+
+	OnNotice           func(Notice) // may be nil
+	OnISRChange        func(ISRChange)
+	OnReadable         func([]Partition)      // their high watermark has advanced; may be nil
+	OnTransactionCheck func(TransactionCheck) // nil: transactions are refused
+}
+
+// Replicas leads and follows the partitions of one broker. Several goroutines may use it at the same time.
+type Replicas struct {
+	inUse   sync.RWMutex           // shared during each call, and exclusive to free the handle
+	handle  *C.slipstream_replicas // nil once it is freed
+	lastTag atomic.Uint64
+	waiting sync.Map // by tag: the channel of the request that waits for this event
+}
+
+// call runs a function of the library that uses the handle.
+func (r *Replicas) call(function func(*C.slipstream_error) C.slipstream_code) error {
+	r.inUse.RLock()
+	defer r.inUse.RUnlock()
+	if r.handle == nil {
+		return &Error{Closed, notLeaderOrFollower, "the handle is closed"}
+	}
+	return call(function)
+}
+
+// Open opens the log dir and listens. Nothing is led or followed before Become.
+func Open(options Options) (*Replicas, error) {
+	if options.OnISRChange == nil {
+		return nil, &Error{InvalidArgument, invalidRequest, "OnISRChange is nil: the ISR would never change"}
+	}
+	if err := checkTexts(options.ClusterID, options.LogDir, options.Listen, options.Properties); err != nil {
+		return nil, err
+	}
+	c := C.slipstream_replicas_options{
+		size:      C.sizeof_slipstream_replicas_options,
+		flags:     flagIf(options.OnTransactionCheck != nil, C.SLIPSTREAM_WITH_TRANSACTIONS) | flagIf(options.OnReadable != nil, C.SLIPSTREAM_WITH_READABLE),
+		broker_id: C.int32_t(options.BrokerID), cluster_id: C.CString(options.ClusterID), log_dirs: C.CString(options.LogDir),
+		listen: C.CString(options.Listen), properties: C.CString(options.Properties),
+	}
+	for _, text := range []*C.char{c.cluster_id, c.log_dirs, c.listen, c.properties} {
+		defer C.free(unsafe.Pointer(text))
+	}
+	var handle *C.slipstream_replicas
+	if err := call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_open(&c, &handle, e) }); err != nil {
+		return nil, err
+	}
+	r := &Replicas{handle: handle}
+	go r.poll(options)
+	return r, nil
+}
+
+// Close closes the logs. Requests that wait, and all later calls, get an error.
+func (r *Replicas) Close() error {
+	return r.call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_close(r.handle, e) })
+}
+
+// Address returns what other brokers pass to SetBroker.
+func (r *Replicas) Address() (address string, err error) {
+	err = r.call(func(e *C.slipstream_error) C.slipstream_code {
+		var text *C.char
+		code := C.slipstream_replicas_address(r.handle, &text, e)
+		address = C.GoString(text)
+		return code
+	})
+	return address, err
+}
+
+// CleanStopEpoch returns the broker epoch with which the last process closed the log dir; -1: records may be lost.
+func (r *Replicas) CleanStopEpoch() (int64, error) {
+	var epoch C.int64_t
+	err := r.call(func(e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_replicas_clean_stop_epoch(r.handle, &epoch, e)
+	})
+	return int64(epoch), err
+}
+
+// SetOwnEpoch sets the broker epoch of this process, before the first Become.
+func (r *Replicas) SetOwnEpoch(epoch int64) error {
+	return r.call(func(e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_replicas_set_own_epoch(r.handle, C.int64_t(epoch), e)
+	})
+}
+
+// SetBroker names the newest process of another broker. The fetches of its older ones no longer count (KIP-903).
+func (r *Replicas) SetBroker(id int32, address string, epoch int64) error {
+	if err := checkTexts(address); err != nil {
+		return err
+	}
+	return r.call(func(e *C.slipstream_error) C.slipstream_code {
+		if code := C.slipstream_replicas_set_broker_epoch(r.handle, C.int32_t(id), C.int64_t(epoch), e); code != C.SLIPSTREAM_OK {
+			return code
+		}
+		return C.slipstream_replicas_set_broker(r.handle, C.int32_t(id), cString(address), e)
+	})
+}
+
+// Become makes this broker the leader or a follower of each partition, and returns the first failure.
+func (r *Replicas) Become(states []State) error {
+	var c []C.slipstream_state
+	for _, state := range states {
+		c = append(c, state.toC())
+	}
+	return r.call(func(e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_replicas_become(r.handle, unsafe.SliceData(c), C.size_t(len(c)), nil, e)
+	})
+}
+
+// Stop ends leading and following a partition, but keeps its log.
+func (r *Replicas) Stop(partition Partition) error {
+	name := partition.toC()
+	return r.call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_stop(r.handle, &name, e) })
+}
+
+// Remove deletes a replica as of a state: the first without this broker, or the last of a deleted topic. The call may come late or twice.
+func (r *Replicas) Remove(state State) error {
+	c := state.toC()
+	return r.call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_remove(r.handle, &c, e) })
+}
+
+// Configure replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.
+func (r *Replicas) Configure(topic, properties string) error {
+	if err := checkTexts(topic, properties); err != nil {
+		return err
+	}
+	return r.call(func(e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_replicas_configure(r.handle, cString(topic), cString(properties), e)
+	})
+}
+
+// Stored returns what the log dir holds.
+func (r *Replicas) Stored() (logs []Stored, err error) {
+	var list *C.slipstream_stored_list
+	if err := r.call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_stored(r.handle, &list, e) }); err != nil {
+		return nil, err
+	}
+	defer C.slipstream_free(unsafe.Pointer(list))
+	for _, log := range unsafe.Slice(list.items, list.count) {
+		logs = append(logs, storedFromC(log))
+	}
+	return logs, nil
+}

@@ -1,0 +1,115 @@
+// Package slipstream lets a broker in Go lead and follow Kafka partitions, with the C interface of Slipstream.
+// It has the replicas of one broker, the decisions of a controller, and record batches. The C headers say what each
+// function promises. It needs cgo, and pkg-config must know the library.
+//
+// The controller's functions return the next state of a partition, or nil if nothing changes. They panic at arguments
+// that cannot be right, such as a negative broker id or more than ReplicasMax replicas.
+package slipstream
+
+// #cgo pkg-config: slipstream
+// #include <slipstream/slipstream.h>
+import "C"
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unsafe"
+)
+
+// Code says what kind of failure an Error is.
+type Code int32
+
+// <slipstream/c/base.h> explains the codes.
+const (
+	InvalidArgument   Code = C.SLIPSTREAM_INVALID_ARGUMENT
+	Unavailable       Code = C.SLIPSTREAM_UNAVAILABLE
+	Refused           Code = C.SLIPSTREAM_REFUSED
+	NotFound          Code = C.SLIPSTREAM_NOT_FOUND
+	NotLeader         Code = C.SLIPSTREAM_NOT_LEADER
+	Stale             Code = C.SLIPSTREAM_STALE
+	NotEnoughReplicas Code = C.SLIPSTREAM_NOT_ENOUGH_REPLICAS
+	OutOfRange        Code = C.SLIPSTREAM_OUT_OF_RANGE
+	Timeout           Code = C.SLIPSTREAM_TIMEOUT
+	Closed            Code = C.SLIPSTREAM_CLOSED
+	Failed            Code = C.SLIPSTREAM_FAILED
+)
+
+// Kafka's error codes.
+const (
+	unknownServerError  = -1
+	notLeaderOrFollower = 6
+	invalidRequest      = 42
+)
+
+// Error is a failure that the library has reported.
+type Error struct {
+	Code       Code
+	KafkaError int16 // what a broker sends for it
+	Message    string
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// KafkaError returns the error code for a response; 0 for nil.
+func KafkaError(err error) int16 {
+	if err == nil {
+		return 0
+	}
+	if failure := (*Error)(nil); errors.As(err, &failure) {
+		return failure.KafkaError
+	}
+	return unknownServerError
+}
+
+// call runs a function of the library, and returns its failure.
+func call(function func(*C.slipstream_error) C.slipstream_code) error {
+	var failure C.slipstream_error
+	if function(&failure) == C.SLIPSTREAM_OK {
+		return nil
+	}
+	return &Error{Code(failure.code), int16(failure.kafka_error), C.GoString(&failure.message[0])}
+}
+
+// Partition names a topic-partition.
+type Partition struct {
+	Topic string
+	Index int32
+}
+
+func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
+
+// toC leaves out a name that C cannot hold: a part of it might be the name of another topic.
+func (p Partition) toC() C.slipstream_partition {
+	c := C.slipstream_partition{index: C.int32_t(p.Index)}
+	if len(p.Topic) < len(c.topic) && !strings.Contains(p.Topic, "\x00") {
+		copy(unsafe.Slice((*byte)(unsafe.Pointer(&c.topic)), len(c.topic)), p.Topic)
+	}
+	return c
+}
+
+func partitionFromC(c *C.slipstream_partition) Partition {
+	return Partition{C.GoString(&c.topic[0]), int32(c.index)}
+}
+
+// checkTexts refuses texts that C would cut short.
+func checkTexts(texts ...string) error {
+	for _, text := range texts {
+		if strings.Contains(text, "\x00") {
+			return &Error{InvalidArgument, invalidRequest, "a text has a NUL"}
+		}
+	}
+	return nil
+}
+
+// cString returns text in Go's memory, which C may read during a call.
+func cString(text string) *C.char {
+	return (*C.char)(unsafe.Pointer(unsafe.StringData(text + "\x00")))
+}
+
+func flagIf(condition bool, flag C.uint32_t) C.uint32_t {
+	if condition {
+		return flag
+	}
+	return 0
+}

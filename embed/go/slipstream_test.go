@@ -1,0 +1,104 @@
+package slipstream_test
+
+import (
+	"errors"
+	"reflect"
+	"sync"
+	"testing"
+	"time"
+
+	"slipstream.example/slipstream"
+)
+
+var (
+	orders = slipstream.Partition{Topic: "orders"}
+	alone  = *slipstream.Create(orders, slipstream.TopicID{1}, []int32{1}, []int32{1})
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func expectCode(t *testing.T, err error, code slipstream.Code) {
+	t.Helper()
+	if failure := (*slipstream.Error)(nil); !errors.As(err, &failure) || failure.Code != code {
+		t.Errorf("got %#v, want code %d", err, code)
+	}
+}
+
+// openLeader returns a broker that leads orders-0 alone, and lets every transaction go on.
+func openLeader(t *testing.T) *slipstream.Replicas {
+	checks := make(chan slipstream.TransactionCheck, 8)
+	broker, err := slipstream.Open(slipstream.Options{
+		BrokerID: 1, ClusterID: "go", LogDir: t.TempDir(), Listen: "127.0.0.1:0",
+		OnISRChange:        func(slipstream.ISRChange) {},
+		OnTransactionCheck: func(check slipstream.TransactionCheck) { checks <- check },
+	})
+	must(t, err)
+	t.Cleanup(func() { _ = broker.Close() })
+	go func() {
+		for check := range checks {
+			_ = broker.AnswerCheck(check.ID, 0)
+		}
+	}()
+	must(t, broker.Become([]slipstream.State{alone}))
+	return broker
+}
+
+func TestRecordsAreThoseOfCommittedTransactions(t *testing.T) {
+	broker, id := openLeader(t), "shop"
+	written := []slipstream.Record{{Offset: 2, Timestamp: time.Now().UnixMilli(), Key: []byte{}, Headers: []slipstream.Header{{Key: "trace", Value: []byte("1")}, {}}}}
+	for producer, commit := range []bool{false, true} {
+		batch, err := slipstream.MakeBatch(written, &slipstream.BatchProducer{ID: int64(producer), Transactional: true})
+		must(t, err)
+		_, err = broker.Append(slipstream.AppendRequest{Partition: orders, Batch: batch, TimeoutMillis: 120_000, TransactionalID: &id})
+		must(t, err)
+		must(t, broker.WriteMarker(slipstream.Marker{Partition: orders, ProducerID: int64(producer), Commit: commit}))
+	}
+	fetched, err := broker.Read(slipstream.ReadRequest{Partition: orders, BytesMax: 1 << 20, ReadCommitted: true})
+	must(t, err)
+	read, err := fetched.Records(0)
+	must(t, err)
+	if !reflect.DeepEqual(read, written) {
+		t.Errorf("read %#v from %+v", read, fetched)
+	}
+	must(t, broker.DeleteRecords(orders, 2))
+	_, err = broker.Read(slipstream.ReadRequest{Partition: orders})
+	expectCode(t, err, slipstream.OutOfRange)
+}
+
+func TestMistakesAreErrors(t *testing.T) {
+	broker := openLeader(t)
+	_, err := slipstream.Open(slipstream.Options{})
+	expectCode(t, err, slipstream.InvalidArgument)
+	_, err = slipstream.MakeBatch(nil, nil)
+	expectCode(t, err, slipstream.InvalidArgument)
+	expectCode(t, broker.Become([]slipstream.State{{Replicas: make([]int32, slipstream.ReplicasMax+1)}}), slipstream.InvalidArgument)
+	expectCode(t, broker.Configure("orders\x00-old", ""), slipstream.InvalidArgument)
+	expectCode(t, broker.Configure("orders", "no.such=setting"), slipstream.InvalidArgument)
+	must(t, broker.Stop(orders))
+	must(t, broker.Remove(alone))
+	expectCode(t, broker.Become([]slipstream.State{alone}), slipstream.Stale)
+}
+
+func TestCallsDuringAndAfterCloseEndWithAnError(t *testing.T) {
+	broker := openLeader(t)
+	var callers sync.WaitGroup
+	for range 4 {
+		callers.Add(1)
+		go func() {
+			defer callers.Done()
+			for failures := 0; failures < 1000; {
+				if _, err := broker.Read(slipstream.ReadRequest{Partition: orders}); err != nil {
+					expectCode(t, err, slipstream.Closed)
+					failures++
+				}
+			}
+		}()
+	}
+	must(t, broker.Close())
+	callers.Wait()
+}

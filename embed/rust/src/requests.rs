@@ -1,0 +1,238 @@
+//! What a broker passes on from its clients' requests. `<slipstream/replicas/requests.h>` explains the fields.
+//!
+//! A request with a `leader_epoch` or a `topic_id` fails if the broker has another one.
+
+use std::ptr;
+use std::time::Duration;
+
+use crate::ffi::{self, flag_if, Owned};
+use crate::{sys, Partition, Replicas, Result, TopicId};
+
+/// Its `offset` is -1 if there is no such record.
+pub type ListedOffset = sys::slipstream_listed_offset;
+pub type Producer = sys::slipstream_producer;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Acks {
+    /// The batch is in this log.
+    Leader,
+    /// All in-sync replicas have it.
+    #[default]
+    All,
+}
+
+/// Produce.
+#[derive(Clone, Copy, Debug)]
+pub struct AppendRequest<'a> {
+    pub partition: Partition,
+    pub topic_id: Option<TopicId>,
+    pub leader_epoch: Option<i32>,
+    pub acks: Acks,
+    /// Also wait for an fsync of the leader's log.
+    pub flush: bool,
+    pub timeout: Duration,
+    /// For a batch of a transaction.
+    pub transactional_id: Option<&'a str>,
+    /// Of the client's request.
+    pub version: i16,
+}
+
+impl AppendRequest<'_> {
+    /// With `Acks::All`, and a timeout of 30 seconds.
+    pub fn new(partition: Partition) -> Self {
+        Self {
+            partition,
+            topic_id: None,
+            leader_epoch: None,
+            acks: Acks::All,
+            flush: false,
+            timeout: Duration::from_secs(30),
+            transactional_id: None,
+            version: 11,
+        }
+    }
+}
+
+/// Fetch, on the leader or on a follower.
+#[derive(Clone, Copy, Debug)]
+pub struct ReadRequest {
+    pub partition: Partition,
+    pub topic_id: Option<TopicId>,
+    pub leader_epoch: Option<i32>,
+    pub offset: i64,
+    pub bytes_min: u32,
+    /// The first batch may exceed it.
+    pub bytes_max: u32,
+    /// For `bytes_min`.
+    pub wait: Duration,
+    pub read_committed: bool,
+    pub last_fetched_epoch: Option<i32>,
+    pub leader_only: bool,
+    pub as_region: bool,
+}
+
+impl ReadRequest {
+    /// Reads what is there now, up to 1 MiB.
+    pub fn new(partition: Partition, offset: i64) -> Self {
+        Self {
+            partition,
+            topic_id: None,
+            leader_epoch: None,
+            offset,
+            bytes_min: 1,
+            bytes_max: 1 << 20,
+            wait: Duration::ZERO,
+            read_committed: false,
+            last_fetched_epoch: None,
+            leader_only: false,
+            as_region: false,
+        }
+    }
+}
+
+/// WriteTxnMarkers.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Marker {
+    pub partition: Partition,
+    pub producer_id: i64,
+    pub producer_epoch: i16,
+    /// False: abort.
+    pub commit: bool,
+    pub coordinator_epoch: i32,
+    pub transaction_version: i8,
+}
+
+/// ListOffsets.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct OffsetRequest {
+    pub partition: Partition,
+    pub topic_id: Option<TopicId>,
+    pub leader_epoch: Option<i32>,
+    /// Milliseconds since 1970, or one of the constants.
+    pub timestamp: i64,
+    pub read_committed: bool,
+}
+
+impl OffsetRequest {
+    pub const LATEST: i64 = sys::SLIPSTREAM_LATEST;
+    pub const EARLIEST: i64 = sys::SLIPSTREAM_EARLIEST;
+    pub const MAX_TIMESTAMP: i64 = sys::SLIPSTREAM_MAX_TIMESTAMP;
+
+    pub(crate) fn to_c(self) -> sys::slipstream_offset_request {
+        sys::slipstream_offset_request {
+            flags: sys::SLIPSTREAM_CHECK_LEADER_EPOCH | flag_if(self.read_committed, sys::SLIPSTREAM_READ_COMMITTED),
+            partition: self.partition.0,
+            topic_id: self.topic_id.unwrap_or_default(),
+            leader_epoch: self.leader_epoch.unwrap_or(-1),
+            timestamp: self.timestamp,
+            ..Default::default()
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct EpochEnd {
+    pub leader_epoch: i32,
+    pub end_offset: i64,
+}
+
+// In C a 0 asks for the default. A client's 0 must not, so it becomes 1.
+impl Replicas {
+    /// Appends a copy of one record batch, as a producer sends it. An `EventKind::Appended` follows.
+    pub fn append(&self, tag: u64, request: &AppendRequest, batch: &[u8]) -> Result<()> {
+        let transactional_id = request.transactional_id.map(|id| ffi::c_text(id, "transactional_id")).transpose()?;
+        let request = sys::slipstream_append_request {
+            flags: sys::SLIPSTREAM_CHECK_LEADER_EPOCH
+                | flag_if(request.acks == Acks::Leader, sys::SLIPSTREAM_ACKS_LEADER)
+                | flag_if(request.flush, sys::SLIPSTREAM_FLUSH),
+            tag,
+            partition: request.partition.0,
+            topic_id: request.topic_id.unwrap_or_default(),
+            leader_epoch: request.leader_epoch.unwrap_or(-1),
+            timeout_ms: ffi::millis(request.timeout).max(1),
+            version: request.version.max(1).into(),
+            ..Default::default()
+        };
+        let id = transactional_id.as_ref().map_or(ptr::null(), |id| id.as_ptr());
+        call!(slipstream_replicas_append(self.handle, &request, batch.as_ptr().cast(), batch.len(), id))
+    }
+
+    /// Answers a [`TransactionCheck`](crate::TransactionCheck) with the coordinator's error code; 0: the append may go on.
+    pub fn answer(&self, check_id: u64, kafka_error: i16) -> Result<()> {
+        call!(slipstream_replicas_answer(self.handle, check_id, kafka_error.into()))
+    }
+
+    /// Ends a transaction. An `EventKind::MarkerWritten` follows.
+    pub fn write_marker(&self, tag: u64, marker: &Marker) -> Result<()> {
+        let request = sys::slipstream_marker_request {
+            flags: flag_if(marker.commit, sys::SLIPSTREAM_COMMIT),
+            tag,
+            partition: marker.partition.0,
+            producer_id: marker.producer_id,
+            producer_epoch: marker.producer_epoch.into(),
+            coordinator_epoch: marker.coordinator_epoch,
+            transaction_version: marker.transaction_version.into(),
+            ..Default::default()
+        };
+        call!(slipstream_replicas_write_marker(self.handle, &request))
+    }
+
+    /// An `EventKind::Fetched` follows.
+    pub fn read(&self, tag: u64, request: &ReadRequest) -> Result<()> {
+        let request = sys::slipstream_read_request {
+            flags: sys::SLIPSTREAM_CHECK_LEADER_EPOCH
+                | sys::SLIPSTREAM_CHECK_LAST_EPOCH
+                | flag_if(request.read_committed, sys::SLIPSTREAM_READ_COMMITTED)
+                | flag_if(request.leader_only, sys::SLIPSTREAM_LEADER_ONLY)
+                | flag_if(request.as_region, sys::SLIPSTREAM_AS_REGION),
+            tag,
+            partition: request.partition.0,
+            topic_id: request.topic_id.unwrap_or_default(),
+            leader_epoch: request.leader_epoch.unwrap_or(-1),
+            last_fetched_epoch: request.last_fetched_epoch.unwrap_or(-1),
+            offset: request.offset,
+            bytes_min: request.bytes_min,
+            bytes_max: request.bytes_max.max(1),
+            wait_ms: if request.bytes_min == 0 { 0 } else { ffi::millis(request.wait) },
+            ..Default::default()
+        };
+        call!(slipstream_replicas_read(self.handle, &request))
+    }
+
+    pub fn list_offset(&self, request: &OffsetRequest) -> Result<ListedOffset> {
+        let (request, mut listed) = (request.to_c(), ListedOffset::default());
+        call!(slipstream_replicas_list_offset(self.handle, &request, &mut listed)).map(|()| listed)
+    }
+
+    /// Finds the first record at or after `timestamp`, also on a follower. Without one, returns the high watermark.
+    pub fn find_offset(&self, partition: &Partition, timestamp: i64) -> Result<i64> {
+        let mut offset = -1;
+        call!(slipstream_replicas_find_offset(self.handle, &partition.0, timestamp, &mut offset)).map(|()| offset)
+    }
+
+    /// OffsetForLeaderEpoch: finds the highest epoch up to `epoch`, and where it ends.
+    pub fn find_epoch_end(&self, partition: &Partition, epoch: i32, leader_epoch: Option<i32>) -> Result<EpochEnd> {
+        let (current, mut end) = (leader_epoch.unwrap_or(-1), EpochEnd { leader_epoch: -1, end_offset: -1 });
+        call!(slipstream_replicas_find_epoch_end(
+            self.handle,
+            &partition.0,
+            epoch,
+            current,
+            &mut end.leader_epoch,
+            &mut end.end_offset
+        ))?;
+        Ok(end)
+    }
+
+    /// DeleteRecords: deletes those below `offset`; -1: below the high watermark.
+    pub fn delete_records(&self, partition: &Partition, offset: i64) -> Result<()> {
+        call!(slipstream_replicas_delete_records(self.handle, &partition.0, offset))
+    }
+
+    /// DescribeProducers.
+    pub fn producers(&self, partition: &Partition) -> Result<Vec<Producer>> {
+        let list = Owned::new(|list| call!(slipstream_replicas_producers(self.handle, &partition.0, list)))?;
+        // SAFETY: it comes from the library.
+        Ok(unsafe { ffi::convert_all(list.items, list.count, Producer::clone) })
+    }
+}
