@@ -147,9 +147,14 @@ class EncryptionTest(RestoreTestCase):
         self.assertEqual(self.check(EXIT_DONE, *self.backup_args("--dry-run", *self.key)).complaints, [])
         self.into_cluster("--rename", f"{TOPIC}=back", *self.key)
         self.assertEqual(self.consume("back"), self.records)
+        self.produce("live", "new")
+        self.into_cluster("--topic", TOPIC, "--rename", f"{TOPIC}=live", "--append", "--from-offset", 40, *self.key)
+        self.assertEqual(self.consume("live"), ["new", *self.records[40:]])
+        self.check(EXIT_DONE, "restore", self.location, "--check", "--scrub", "1d", *self.key)
         for path in (self.objects("data")[0], *self.objects("keys")):
             change_byte(path, 40)
             self.assertIn(f"{path} is damaged", self.check(EXIT_DIVERGENCE, "consume", self.location, "--topic", TOPIC, *self.key).stderr)
+            self.check(EXIT_DIVERGENCE, "restore", self.location, "--check", "--scrub", "1d", *self.key)
 
     def test_a_backup_never_changes_its_format(self):
         self.produce(TOPIC, "a")

@@ -62,26 +62,27 @@ class MinioTest(RestoreTestCase):
     def data_objects(self, bucket):
         return re.findall(r"<Key>(east/data/[^<]+)</Key>", self.server.request("GET", f"/{bucket}")[1].decode())
 
-    def assert_whole_life(self, bucket):
+    def assert_whole_life(self, bucket, *key):
         self.location = f"s3://{bucket}/east"
         for day in ("monday", "tuesday"):
             self.produce("orders", *numbered(day))
-            self.back_up()
+            self.back_up(*key)
         monday, tuesday = self.data_objects(bucket)
         self.assertEqual(self.server.request("DELETE", f"/{bucket}/{tuesday}")[0], 204)  # a lock allows a delete marker
-        self.into_cluster("--rename", "orders=copy", expected=EXIT_DIVERGENCE)
+        self.into_cluster("--rename", "orders=copy", *key, expected=EXIT_DIVERGENCE)
         self.delete_records("orders", 100)
-        self.back_up()
-        prune = ("backup", "prune", self.location, "--keep", "1s", "--grace", 0)
+        self.back_up(*key, expected=EXIT_DIVERGENCE)  # it finds new damage
+        prune = ("backup", "prune", self.location, "--keep", "1s", "--grace", 0, *key)
         wait_until(lambda: self.check(EXIT_DONE, *prune) and monday not in self.data_objects(bucket), "the prune of the first object")
-        self.into_cluster("--rename", "orders=copy")
+        self.into_cluster("--rename", "orders=copy", *key)
         self.assertEqual(self.consume("copy"), numbered("tuesday"))
 
     def test_a_backup_heals_prunes_and_restores_with_versions(self):
         self.assert_whole_life("versioned")
 
-    def test_a_backup_heals_prunes_and_restores_with_object_lock(self):
-        self.assert_whole_life("locked")
+    def test_a_backup_heals_prunes_and_restores_with_object_lock_and_a_key(self):
+        (key_file := self.home / "backup.key").write_text("the key of the encrypted backup")
+        self.assert_whole_life("locked", "--key-file", key_file)
 
     def test_the_contract_of_stores_holds(self):
         self.server.create_bucket("plain")
