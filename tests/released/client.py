@@ -32,6 +32,7 @@ from kafka_wire import (
 from log_files import BATCH_HEADER, batches
 
 FETCH, LIST_OFFSETS, LIST_GROUPS, CREATE_TOPICS, DELETE_RECORDS, CREATE_PARTITIONS, DELETE_GROUPS = 1, 2, 16, 19, 21, 37, 42
+DELETE_TOPICS = 20
 TOPIC, BROKER = 2, 4  # what has settings
 SET_BY_CLIENT = (1, 2)  # the sources of a setting: DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG
 EARLIEST, LATEST = -2, -1
@@ -98,13 +99,13 @@ def only_partition(topic: str, partition: int, fields: bytes) -> bytes:
     return array([string(topic) + array([int32(partition) + fields])])
 
 
-def record_batch(keys_and_values: Sequence[tuple[str, str | None]]) -> bytes:
+def record_batch(keys_and_values: Sequence[tuple[str, str | None]], age_ms: int = 0) -> bytes:
     records = b""
     for delta, pair in enumerate(keys_and_values):
         fields = (varint(-1) if text is None else varint(len(text)) + text.encode() for text in pair)
         record = int8(0) + varint(0) + varint(delta) + b"".join(fields) + varint(0)
         records += varint(len(record)) + record
-    count, now = len(keys_and_values), int64(time.time_ns() // 1_000_000)
+    count, now = len(keys_and_values), int64(time.time_ns() // 1_000_000 - age_ms)
     no_producer = int64(-1) + int16(-1) + int32(-1)
     content = int16(0) + int32(count - 1) + now + now + no_producer + int32(count) + records
     return int64(0) + data(int32(-1) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
@@ -162,6 +163,10 @@ class Client:
         self._call(CREATE_TOPICS, 2, array([string(topic) + int32(partitions) + int16(1) + array([]) + array([])]) + int32(TIMEOUT_MS) + int8(0))
         assert len(self.topics()[topic]) == partitions
 
+    def delete(self, topic: str) -> None:
+        self._call(DELETE_TOPICS, 1, array([string(topic)]) + int32(TIMEOUT_MS))
+        assert topic not in self.topics()
+
     def grow(self, topic: str, partitions: int) -> None:
         self._call(CREATE_PARTITIONS, 0, array([string(topic) + int32(partitions) + int32(-1)]) + int32(TIMEOUT_MS) + int8(0))
         assert len(self.topics()[topic]) == partitions
@@ -171,9 +176,9 @@ class Client:
         offset = self.put(topic, partition, [(str(number % 10), value) for number, value in numbered(topic, partition, numbers).items()])
         assert offset == numbers[0], f"{topic}-{partition} ended at {offset}, not at {numbers[0]}"
 
-    def put(self, topic: str, partition: int, keys_and_values: Sequence[tuple[str, str | None]]) -> int:
+    def put(self, topic: str, partition: int, keys_and_values: Sequence[tuple[str, str | None]], age_ms: int = 0) -> int:
         """Writes one batch with acks=all, and returns its offset. A value of None is a tombstone."""
-        batch = record_batch(keys_and_values)
+        batch = record_batch(keys_and_values, age_ms)
         response = self._call(PRODUCE, 3, int16(-1) + int16(-1) + int32(TIMEOUT_MS) + only_partition(topic, partition, data(batch)))
         response.check_only_partition()
         return response.number("q")

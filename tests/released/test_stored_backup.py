@@ -73,6 +73,17 @@ class BackupTest(ProgramTest):
         self.check(EXIT_DONE, "restore", self.backup, "--at", marked, "--log-dir", self.dir / "marked")
         self.assertIn(b" of pruned-0", read_log(self.dir / "marked" / "pruned-0"))
 
+    def test_lost_records_are_appended_to_topics_in_use(self):
+        _, client = self.serve("backed-up")
+        client.create("deleted")
+        client.set("deleted", "retention.ms", -1)
+        client.put("deleted", 0, [("key", "new")])
+        for _ in range(2):
+            self.check(EXIT_DONE, "restore", self.backup, "--target", client.address, "--topic", "orders,deleted", "--append")
+            self.assertEqual(list(client.read("deleted", 0).values()), ["new", *numbered("deleted", 0, range(10)).values()])
+            self.assertEqual(list(client.read("orders", 0).values()), list(numbered("orders", 0, [*range(10, 20), *range(10)]).values()))
+            self.assertEqual(client.read("orders", 1), numbered("orders", 1, range(20)))
+
     def test_the_backup_resumes_and_is_pruned(self):
         stored = self.data_objects()
         _, client = self.serve("backed-up")

@@ -65,6 +65,23 @@ class ClusterCopy:
             LogDirCopy(self.site.log_dir, self.workload).lose_disk()
 
 
+class SharedCopy(ClusterCopy):
+    """Its topics exist, and other producers write to them. Their records are no part of the copy."""
+
+    def __init__(self, site, workload):
+        super().__init__(site, workload)
+        for topic in workload.topics:
+            workload.create_topic(self.client, topic)
+        self.append_foreign_record()
+
+    def read(self):
+        contents = super().read()
+        for topic in contents.topics.values():
+            for records in topic.partitions.values():
+                records[:] = [record for record in records if (record.key, record.value) not in FOREIGN]
+        return contents
+
+
 class LogDirCopy:
     def __init__(self, directory, workload, has_markers=True):
         self.directory, self.workload, self._has_markers = directory, workload, has_markers

@@ -6,13 +6,13 @@ import functools
 import subprocess
 import sys
 
-from copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy
+from copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy, SharedCopy
 from folders import HERE
 from ports import free_port_range
 from program_runs import Slipstream, program
-from reader import FOREVER
+from reader import FOREVER, Contents
 from sites import ObjectStore
-from workload import DAY_MS
+from workload import DAY_MS, HOUR_MS
 
 UNTIL_CAUGHT_UP = ("--until", "caught-up")
 
@@ -46,6 +46,7 @@ class Job:
     hands_over = False  # its success lets clients write to the copy, so it succeeds only once
     stores_at_end = False  # nothing is in the copy before a run ends
     is_gate = False  # its success promises as much as that of `verify --complete`
+    is_verified = True  # False: `verify` cannot judge its copy
     keeps_partitions = False  # it promises that the copy has no further partitions
     keeps_batches = True  # False: a plain `verify` needs --records
     retention_ms = FOREVER  # that its flags ask for
@@ -326,6 +327,30 @@ class RestoreIntoCluster(Restore):
         return self.scene.start("restore", self.backup.directory, "--target", self.source.address)
 
 
+class Append(RestoreIntoCluster):
+    """It changes no setting and no group, and takes no compacted topic."""
+
+    has = Has.SOURCE_BACKUP | Has.OWN_COPY | Has.LOGS | Has.TARGET_CLUSTER
+    is_verified = keeps_partitions = False
+    retention_ms = HOUR_MS  # any will do that keeps the records for now
+
+    def __init__(self, scene):
+        super().__init__(scene)
+        self.topics = [self.workload.orders]
+
+    def make_copy(self):
+        return SharedCopy(self.target, self.workload)
+
+    def original(self):
+        return Contents({self.workload.orders: self.goal.topics[self.workload.orders]})
+
+    def arguments(self):
+        return [*super().arguments(), "--append", "--from-offset", 0]
+
+    def start_swapped(self):
+        return self.scene.start("restore", self.backup.directory, "--target", self.source.address, *self.selection(), "--append")
+
+
 class RestoreIntoLogDir(Restore):
     has = Has.SOURCE_BACKUP | Has.OWN_COPY | Has.LOGS | Has.GROUPS
     last_record_bytes = 128 << 10  # it keeps batches below 256 KiB in memory until its end
@@ -350,4 +375,4 @@ class Import(Job):
 
 JOBS = {"follow": Follow, "mirror": Mirror, "standby": Standby, "shared": SharedMirror, "link": Link, "backup": Backup, "scrub": Scrub,
         "restore-cluster": RestoreIntoCluster, "restore-dir": RestoreIntoLogDir, "import": Import,
-        "encrypted": EncryptedBackup}
+        "encrypted": EncryptedBackup, "append": Append}

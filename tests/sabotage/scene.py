@@ -146,6 +146,8 @@ class Scene:
             self._judge("the job", succeeded, self.job.goal, Has.GROUPS in self.job.has, self.job.is_gate)
 
     def judge_gate(self):
+        if not self.job.is_verified:
+            return
         goal, gate = self.job.original(), self.job.start_gate()
         self.await_end([gate])
         self._judge("verify", [gate] if gate.wait() == 0 else [], goal, self.job.gate_has_group, is_gate=True)
