@@ -40,11 +40,11 @@ class AppendTest(BackupTestCase):
             return sum(path.stat().st_size for path in self.cluster.data_dir(1).glob(f"{topic}-?/*.log"))
 
         def await_records(run):
-            goal = written() + 200_000
+            goal = written() + 100_000
             self.wait_while_running(run, lambda: written() > goal, "more records")
 
         for kill in range(KILLS):
-            run = self.start(*command, "--throttle", "1MB/s")
+            run = self.start(*command, "--throttle", "500kB/s")
             await_records(run)
             if kill == KILLS // 2:
                 self.cluster.kill(2)
@@ -113,5 +113,5 @@ class AppendTest(BackupTestCase):
         self.wait_while_running(run, lambda: any(len(record[1]) != NEW_BYTES for record in self.read("ledger")[0]), "a batch")
         run.kill()
         self.assertIn("9 records with those of earlier runs", self.check(EXIT_DONE, *command).stdout)
-        old = [[None, f"ledger record {number} the quick"[:20], []] for number in (*range(5), *range(8, 12))]
+        old = [(None, f"ledger record {number} the quick"[:20], []) for number in (*range(5), *range(8, 12))]
         self.assert_has_each_once("ledger", [old], 1, command)
