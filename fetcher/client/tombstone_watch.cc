@@ -258,14 +258,19 @@ void TombstoneWatch::Judge(const TopicPartition& partition, Watched& watched, co
 }
 
 void TombstoneWatch::Warn(const TopicPartition& partition, int64_t open_producer) {
+  std::string what =
+      "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
+      "delete.retention.ms";
+  std::string advice =
+      options_.may_repair ? "remove them with --repair-keys " + partition.topic : "copy the topic again";
+  if (partitions_.at(partition).is_read) {
+    absl::StrAppend(&advice, ", or accept that with --accept-keys ", partition.topic);
+  } else {  // the run ends, and no mark is stored
+    what = "the copy was not checked for deleted keys, because the time when it last had everything cannot be read";
+    advice = "if it was behind for longer than delete.retention.ms, " + advice;
+  }
   reporter_.Report(
-      partition,
-      {NoticeKind::kGap, NoticeSeverity::kWarning,
-       "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
-       "delete.retention.ms",
-       absl::StrCat(options_.may_repair ? "remove them with --repair-keys " + partition.topic : "copy the topic again",
-                    ", or accept that with --accept-keys ", partition.topic),
-       TroubleKind::kMissedTombstones},
+      partition, {NoticeKind::kGap, NoticeSeverity::kWarning, what, advice, TroubleKind::kMissedTombstones},
       open_producer < 0 ? ""
                         : absl::StrCat("the open transaction of producer ", open_producer, " may lack its marker"));
 }

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "session/cluster_client.h"
@@ -13,8 +15,11 @@ namespace {
 
 class MarksInMemory final : public KeyMarkStore {
  public:
-  explicit MarksInMemory(KeyMarks& marks) : marks_(marks) {}
-  asio::awaitable<absl::StatusOr<KeyMarks>> Read() override { co_return marks_; }
+  MarksInMemory(KeyMarks& marks, absl::Status failure) : marks_(marks), failure_(std::move(failure)) {}
+  asio::awaitable<absl::StatusOr<KeyMarks>> Read() override {
+    if (!failure_.ok()) co_return failure_;
+    co_return marks_;
+  }
   asio::awaitable<absl::Status> Write(KeyMarks changed) override {
     for (const auto& [partition, mark] : changed) marks_[partition] = mark;
     co_return absl::OkStatus();
@@ -22,6 +27,7 @@ class MarksInMemory final : public KeyMarkStore {
 
  private:
   KeyMarks& marks_;
+  const absl::Status failure_;  // of reads
 };
 
 class TombstoneWatchTest : public FollowerFixture {
@@ -43,8 +49,8 @@ class TombstoneWatchTest : public FollowerFixture {
   template <class Steps>
   void RunWatch(std::vector<TombstoneWatch::Copy> copies, const Steps& steps) {
     TombstoneWatch watch(io_, client_of_source_->metadata(),
-                         {follow_.client, TopicPatterns(), std::make_unique<MarksInMemory>(marks_),
-                          [&copies] { return copies; }, [](const FollowNotice&) {}});
+                         {follow_.client, TopicPatterns(), std::make_unique<MarksInMemory>(marks_, failure_),
+                          [&copies] { return copies; }, [this](const FollowNotice& notice) { said_ += notice.text; }});
     bool has_ended = false;
     asio::co_spawn(io_, watch.Run(), [&](const std::exception_ptr&) { has_ended = true; });
     steps(watch);
@@ -62,6 +68,8 @@ class TombstoneWatchTest : public FollowerFixture {
   const TopicPartition partition_{"users", 0};
   std::unique_ptr<ClusterClient> client_of_source_;
   KeyMarks marks_;
+  absl::Status failure_;
+  std::string said_;
 };
 
 TEST_F(TombstoneWatchTest, TheMarkIsStoredBeforeRecordsAfterAHole) {
@@ -69,6 +77,13 @@ TEST_F(TombstoneWatchTest, TheMarkIsStoredBeforeRecordsAfterAHole) {
     PassHole(watch);
     EXPECT_TRUE(marks_[partition_].is_in_doubt);
   });
+}
+
+TEST_F(TombstoneWatchTest, AnUnreadTimeIsNotCalledLongAgo) {
+  failure_ = absl::UnavailableError("the coordinator is down");
+  RunWatch({{partition_}}, [&](TombstoneWatch& watch) { watch.OnHole(partition_); });
+  EXPECT_NE(said_.find("was not checked for deleted keys"), std::string::npos) << said_;
+  EXPECT_EQ(said_.find("--accept-keys"), std::string::npos) << said_;
 }
 
 TEST_F(TombstoneWatchTest, ANewCopyThatMovesAtOnceGetsNoMark) {
