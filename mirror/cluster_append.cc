@@ -13,6 +13,30 @@
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {
+namespace {
+
+// A topic that was created again may have taken batches that were on their way. Its notes let the next run count them.
+RestoreTarget::Notes NotesForNewTopics(const RestoredPartitions& partitions, const ClusterMetadata& target) {
+  RestoreTarget::Notes notes;
+  for (const auto& [name, partition] : partitions) {
+    const TopicPartition& to = partition.copy.target;
+    const auto topic = target.topics.find(to.topic);
+    if (topic == target.topics.end() || !AreDifferentTopics(topic->second.topic_id, partition.note.target_topic_id) ||
+        !topic->second.partitions.contains(to.partition))
+      continue;
+    RestoreNote& note = notes[to] = partition.note;
+    note.target_topic_id = topic->second.topic_id;
+    note.step = RestoreStep::kWriting;
+    note.epoch_start = note.append->checkpoint = Offset{0};
+    note.next = {partition.start, Offset{0}};
+    note.append->first_batch = Offset{-1};
+    note.append->earlier.clear();
+    if (note.append->records.count == 0) notes.erase(to);
+  }
+  return notes;
+}
+
+}  // namespace
 
 ClusterAppend::ClusterAppend(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target,
                              const RestoreTarget::Notes& notes, FixedSource& source)
@@ -28,7 +52,12 @@ asio::awaitable<absl::Status> ClusterAppend::Run(const std::function<void()>& on
   const StoreFirstNotesOf store = [this](ProducerStamp producer) { return StoreFirstNotes(producer); };
   if (has_new) SLIP_CO_RETURN_IF_ERROR(co_await BeginWithClaim(io_, config_.target.client, target_, store));
   RecordRestore records(io_, config_, target_, source_, partitions_);
-  co_return co_await records.Run(on_progress);
+  SLIP_CO_RETURN_IF_ERROR(co_await records.Run(on_progress));
+  const RestoreTarget::Step refresh = [this] { return target_.Refresh(); };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(refresh));
+  RestoreTarget::Notes notes = NotesForNewTopics(partitions_, target_.metadata());
+  if (notes.empty()) co_return absl::OkStatus();
+  co_return co_await target_.StoreAppends(std::move(notes));
 }
 
 asio::awaitable<absl::Status> ClusterAppend::StoreFirstNotes(ProducerStamp producer) {

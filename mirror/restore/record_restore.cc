@@ -101,6 +101,14 @@ asio::awaitable<absl::Status> RecordRestore::Write(const std::function<void()>& 
     }
     if (now >= refresh_from && (std::exchange(wants_refresh_, false) || !lost_.empty())) {
       SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(refresh));
+      // The offsets in the responses do not show an append that it writes to a new topic.
+      for (auto& [name, partition] : partitions_) {
+        if (!appends_ || partition.note.step != RestoreStep::kWriting || partition.copy.needs_help()) continue;
+        if (const absl::Status same = CheckSameTopic(partition); !same.ok()) {
+          lost_.erase(&partition);
+          StopPartition(partition.copy, MirrorState::kFailed, same);
+        }
+      }
       pump_.UseLeaders();
       if (!lost_.empty()) {
         asio::awaitable<absl::Status> find = appends_ ? FindAppendPositions() : FindPositions();
@@ -159,10 +167,6 @@ asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
   std::vector<RestoredPartition*> sought;
   std::vector<AppendCount> at_target;
   for (const auto& [partition, why] : lost) {
-    if (const absl::Status same = CheckSameTopic(*partition); !same.ok()) {
-      OnFailure(*partition, same, why);
-      continue;
-    }
     sought.push_back(partition);
     at_target.push_back(AppendCount::AtCheckpoint(partition->note));
   }
@@ -210,7 +214,8 @@ absl::Status RecordRestore::CheckSameTopic(const RestoredPartition& partition) c
       !AreDifferentTopics(topic->second.topic_id, partition.note.target_topic_id))
     return absl::OkStatus();
   constexpr char kIsNew[] = "its topic was deleted and created again";
-  return appends_ ? absl::AbortedError(kIsNew) : NotOnlyRestored(kIsNew);
+  if (!appends_) return NotOnlyRestored(kIsNew);
+  return absl::AbortedError(absl::StrCat(kIsNew, ". The next run begins again, unless the new one has got a batch"));
 }
 
 asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end) {

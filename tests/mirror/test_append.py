@@ -248,6 +248,22 @@ class ResumeTest(AppendTestCase):
         self.assertNotIn("resumes", stopped.stderr)
         self.assertEqual(self.values(), old(range(4, 10)))
 
+    def test_a_batch_that_reaches_a_new_topic_is_not_appended_again(self):
+        def create_again_before(number, calls, call):
+            if next(calls) == number:
+                self.create_again()
+            return call.forward()
+
+        self.lose_topic(count=50)
+        for number, outcome in ((1, EXIT_DONE), (3, EXIT_RUNTIME)):  # nothing can go before the third batch any more
+            with self.subTest(number):
+                self.create_again()
+                self.cluster.proxy.rules = {PRODUCE: partial(create_again_before, number, itertools.count(1))}
+                self.assertNotEqual(self.start(*self.restore_args("--append", *SMALL_REQUESTS)).wait(), EXIT_DONE)
+                self.append(expected=outcome)
+                self.assertEqual(len(set(self.values())), len(self.values()))
+                self.assertEqual(self.values() == ["new", *old(range(50))], outcome == EXIT_DONE)
+
     def test_a_change_before_the_end_is_no_success(self):
         acts = {"has deleted appended records": partial(self.cluster.delete_records, "orders", 0, 2),
                 "retention.ms": partial(self.cluster.set, "orders", "retention.ms", HOUR_MS),
