@@ -130,8 +130,24 @@ class AppendChooser {
       if (then == nullptr || !then->marks.contains(number)) continue;
       const PartitionMark& mark = then->marks.at(number);
       taken_[number].push_back({LifeOf(*then), note.range.value_or(OffsetRange{mark.start, mark.end})});
+      SLIP_RETURN_IF_ERROR(CheckNotRestoredSince(number, taken_[number].back()));
     }
     return absl::OkStatus();
+  }
+
+  // An append that has stopped before its first batch leaves an empty partition, which a restore accepts.
+  absl::Status CheckNotRestoredSince(int32_t partition, const RangeOfLife& restored) const {
+    const auto found = choice_.notes.find({in_use_.name, partition});
+    if (found == choice_.notes.end()) return absl::OkStatus();
+    const RestoreNote& note = found->second;
+    if (note.step != RestoreStep::kWriting || note.append->life != restored.life ||
+        std::max(note.range->from, restored.offsets.from) >= std::min(note.range->to, restored.offsets.to))
+      return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("topic ", in_use_.name,
+                     " has an unfinished append of records that were restored since; delete the topic's offsets in "
+                     "group ",
+                     kAppendNotesGroup));
   }
 
   FoundSpan FindSpan() {
