@@ -213,7 +213,7 @@ absl::StatusOr<BackupDamage> DamageSearch::Finish() && {
   SLIP_RETURN_IF_ERROR(failure_);
   SLIP_RETURN_IF_ERROR(CheckEntries());
   SLIP_RETURN_IF_ERROR(CheckStates());
-  SLIP_RETURN_IF_ERROR(CheckBackupFile());
+  if (options_.is_due || options_.known.contains(kBackupFile)) SLIP_RETURN_IF_ERROR(CheckBackupFile());
   if (damage_.objects.empty()) return std::move(damage_);
   const int64_t oldest_moment = oldest_ ? oldest_->moment->summary.entry : catalog_->oldest_state();
   SLIP_ASSIGN_OR_RETURN(damage_.moments, FindSpoiledMoments(*catalog_, oldest_moment, losses_));

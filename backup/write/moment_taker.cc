@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "backup/moment_order.h"
+#include "backup/topic_history.h"
 #include "backup/write/last_marks.h"
 #include "backup/write/tail_changes.h"
 #include "session/backoff.h"
@@ -179,14 +180,19 @@ void MomentTaker::NoteSuddenLosses(const Moment& next) {
     Seal(std::move(kept));
     sealed_to_last_marks_ = sealed_;
   }
-  for (const SuddenLoss& loss : losses) {
-    const Timestamp time = loss.last_moment == before ? last_->summary.time : loss.last_moment;
-    reporter_.Report({.kind = NoticeKind::kPartition,
-                      .text = absl::StrCat("topic ", loss.topic, " has shrunk from ", loss.before, " to ", loss.after,
-                                           " records at the source; the old ones are last in --at '",
-                                           absl::FormatTime("%Y-%m-%d %H:%M:%E3S %Ez", absl::FromUnixMillis(time.value),
-                                                            absl::LocalTimeZone()),
-                                           "'")});
+  for (SuddenLoss& loss : losses) {
+    if (has_unmarked && loss.last_moment == before) {
+      int64_t offsets = 0;
+      for (const auto& [name, mark] : MarksOfTopic(*last_, loss.topic)) offsets += mark.end - mark.start;
+      if (offsets >= loss.before) loss = {loss.topic, offsets, loss.after, last_->summary.time};
+    }
+    reporter_.Report(
+        {.kind = NoticeKind::kPartition,
+         .text = absl::StrCat("topic ", loss.topic, " has shrunk from ", loss.before, " to ", loss.after,
+                              " records at the source; the old ones are last in --at '",
+                              absl::FormatTime("%Y-%m-%d %H:%M:%E3S %Ez", absl::FromUnixMillis(loss.last_moment.value),
+                                               absl::LocalTimeZone()),
+                              "'")});
   }
 }
 

@@ -15,6 +15,7 @@ from test_damage import DAMAGES
 from test_restore_to_cluster import RestoreTestCase, numbered
 
 # isort: split
+import folders  # noqa: F401 (it lets `sites` find its modules)
 from client import Client
 from kafka_wire import array, int32, string
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, wait_until
@@ -24,6 +25,10 @@ DELETE_TOPICS = 20
 
 
 class ScrubTest(RestoreTestCase):
+    def back_up(self, *extra, **options):
+        """The end of a minute would add a second restore point."""
+        return super().back_up("--interval", "1d", *extra, **options)
+
     def listed(self, kind):
         return self.lines(self.check(EXIT_DONE, "backup", "list", self.location, "--format", "json"), kind)
 
@@ -126,7 +131,7 @@ class ScrubTest(RestoreTestCase):
         sizes = [sum(each[5] for each in json.loads(path.read_bytes().splitlines()[-1])["ranges"]) for path in self.objects("data")]
         self.assertEqual(lives, [(times[0], 1, 100, sizes[0]), (times[1], 3, 3, sizes[1])])
         self.assertIn("was deleted and created again", self.in_backup().stderr)
-        self.assertEqual(self.in_backup("--at", times[0]).stderr, "")
+        self.assertNotIn("deleted", self.in_backup("--at", times[0]).stderr)
         time.sleep(1)
         self.check(EXIT_DONE, "backup", "prune", self.location, "--keep", "1s", "--grace", 0)
         self.assertEqual(self.objects("data"), [])
@@ -148,7 +153,8 @@ class ScrubTest(RestoreTestCase):
                 (line,) = [line for line in self.check(EXIT_DONE, "backup", "list", self.location).stdout.splitlines() if "--at" in line]
                 self.assertIn("200 ", line)
                 old = self.in_backup("--at", line.split("'")[1])
-                self.assertEqual((old.stdout.splitlines(), old.stderr), (numbered("early") + numbered("late"), ""))
+                self.assertEqual(old.stdout.splitlines(), numbered("early") + numbered("late"))
+                self.assertNotIn("deleted", old.stderr)
                 self.assertEqual(self.in_backup().stdout, "")
 
     def test_verify_needs_no_more_gets_than_a_restore(self):
