@@ -145,7 +145,7 @@ void ReplicaShard::Start(Result result, Work work, Report report) {
   auto* const made = new Pending{*this, std::move(result), std::move(work), std::move(report)};
   try {
     control_.Post([this, pending = std::shared_ptr<Pending>(made)]() mutable {
-      if (closing_) return;
+      if (closing_ || group_.failed) return;  // after a failure elsewhere this shard is about to close
       asio::awaitable<Status> running = pending->work(pending->result);
       ++running_calls_;
       asio::co_spawn(control_.io(), std::move(running),
