@@ -157,10 +157,9 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Become(std::vector<Assi
                 : has_old_log                         ? KafkaError::kKafkaStorageError
                                                       : Check(state);
     const bool is_late = errors[i] == KafkaError::kStaleControllerEpoch && IsFencedOut(state);
-    if (has_old_log)
-      without_log_.insert_or_assign(state.partition, state);
-    else if (errors[i] != KafkaError::kNone && !is_late)
-      without_log_.erase(state.partition);
+    // A late state must not replace the one that waits for its log.
+    if (has_old_log && !IsFencedOut(state)) without_log_.insert_or_assign(state.partition, state);
+    if (!has_old_log && errors[i] != KafkaError::kNone && !is_late) without_log_.erase(state.partition);
     if (errors[i] == KafkaError::kUnknownTopicOrPartition && config_.takes_all_states && EndRole(state)) {
       errors[i] = KafkaError::kNone;
       given_up.push_back(state.partition);
