@@ -23,6 +23,12 @@ bool WasOverwritten(const AskedPartition& asked) {
          });
 }
 
+// The next moment does without the topic, and is whole.
+bool LacksUnreadableTopic(const AskedPartition& asked) {
+  const SourcePartition& partition = *asked.partition;
+  return partition.step == CopyStep::kGone && IsInternalTopic(partition.name.topic) && partition.tail.end < asked.end;
+}
+
 bool HoldsUp(const AskedPartition& asked, std::chrono::steady_clock::time_point now) {
   const SourcePartition& partition = *asked.partition;
   if (asked.end < Offset{0} || partition.step == CopyStep::kGone) return false;
@@ -117,6 +123,7 @@ std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::ti
     AskedMoment complete = std::move(oldest);
     moments_.pop_front();
     if (std::ranges::any_of(complete.partitions, WasOverwritten)) continue;
+    if (std::ranges::any_of(complete.partitions, LacksUnreadableTopic)) continue;
     if (!std::ranges::all_of(complete.unlisted, [](const auto& each) { return each->step == CopyStep::kGone; }))
       continue;
     for (const AskedPartition& asked : complete.partitions) {

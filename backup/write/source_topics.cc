@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "backup/topic_history.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -199,11 +200,16 @@ void SourceTopics::LeaveOutUnreadable() {
        {std::pair(kOffsetsTopic, "the offsets of groups are asked for, and may not match transactions exactly"),
         std::pair(kTransactionsTopic, "a transaction that ends during a moment may be restored in part")}) {
     const auto first = partitions_.find({topic, 0});
-    if (first == partitions_.end() || !absl::IsPermissionDenied(first->second->trouble)) continue;
+    if (first == partitions_.end()) continue;
+    bool is_old = false;
+    for (auto each = first; each != partitions_.end() && each->first.topic == topic; ++each)
+      is_old |= TroubleOf(each->second->trouble) == TroubleKind::kOldFormat;
+    if (!is_old && !absl::IsPermissionDenied(first->second->trouble)) continue;
+    const std::string why = is_old ? absl::StrCat("topic ", topic, " has a message format from before Kafka 0.11")
+                                   : absl::StrCat("this client may not READ topic ", topic);
     unreadable_.insert(topic);
     Remove(topic, "");
-    reporter_.Report({.severity = NoticeSeverity::kWarning,
-                      .text = absl::StrCat("this client may not READ topic ", topic, ", so ", consequence)});
+    reporter_.Report({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(why, ", so ", consequence)});
   }
 }
 
