@@ -52,7 +52,7 @@ void SurveyTimestamp(Timestamp time, RecordSurvey& survey) {
 // Opens a batch only if the range begins or ends in it.
 absl::Status SurveyBatch(const RecordBatchView& batch, OffsetRange range, RecordSurvey& survey) {
   if (batch.is_control() || batch.record_count() == 0 || batch.base_offset() >= range.to) return absl::OkStatus();
-  int64_t records = batch.record_count();
+  int64_t records = batch.record_count(), batch_bytes = std::ssize(batch.bytes());
   if (batch.base_offset() >= range.from && batch.next_offset() <= range.to) {
     SurveyTimestamp(batch.max_timestamp(), survey);
     if (!batch.has_delete_horizon()) SurveyTimestamp(batch.RecordTimestamp(0), survey);
@@ -64,7 +64,12 @@ absl::Status SurveyBatch(const RecordBatchView& batch, OffsetRange range, Record
       ++records;
       SurveyTimestamp(record.timestamp, survey);
     }));
+    if (records == 0) return absl::OkStatus();
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::byte> cut, CutBatch(batch, std::max(range.from, batch.base_offset()),
+                                                                     std::min(range.to, batch.next_offset())));
+    batch_bytes = std::min<int64_t>(batch_bytes, std::ssize(cut));
   }
+  survey.batch_bytes_max = std::max(survey.batch_bytes_max, batch_bytes);
   survey.records += records;
   survey.bytes += std::ssize(batch.bytes()) * records / batch.record_count();
   return absl::OkStatus();

@@ -23,6 +23,7 @@ absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindPlacesOfTime(ObjectSto
 
 struct RecordSurvey {
   int64_t records = 0, bytes = 0;
+  int64_t batch_bytes_max = 0;
   Timestamp oldest, newest;  // as the headers of the batches tell; -1: no record has a timestamp
 };
 // Counts the committed records of these ranges. kDataLoss: one is damaged, and the plan does not pass damage.

@@ -4,14 +4,15 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <compare>
 #include <map>
 #include <optional>
 #include <utility>
 
 #include "audit/deletion_rules.h"
 #include "log/status.h"
-#include "settings/printable.h"
 #include "settings/time/point_in_time.h"
+#include "tool/backup/earlier_writes.h"
 #include "tool/backup/restore_ranges.h"
 
 namespace slipstream {
@@ -38,8 +39,9 @@ class AppendChooser {
             absl::StrCat(flags.at.empty() ? "" : "--at '" + flags.at + "' ", RangeFlagsOf(flags)))) {}
 
   absl::StatusOr<AppendChoice> Choose() {
-    SLIP_RETURN_IF_ERROR(ReadEarlierAppends());
-    SLIP_RETURN_IF_ERROR(ReadEarlierRestores());
+    SLIP_ASSIGN_OR_RETURN(
+        earlier_, ReadEarlierWrites({backup_, moments_, target_}, {topic_, in_use_, flags_.partitions, words_}));
+    choice_.notes = earlier_.own_notes;
     SLIP_ASSIGN_OR_RETURN(const std::optional<Span> span, FindSpan());
     if (span) SLIP_RETURN_IF_ERROR(TakeSpan(*span));
     if (choice_.moment == nullptr && choice_.remarks.empty())
@@ -52,6 +54,7 @@ class AppendChooser {
  private:
   struct Span {
     size_t since = 0, moment = 0;  // as in AppendChoice
+    auto operator<=>(const Span&) const = default;
   };
   using FoundSpan = absl::StatusOr<std::optional<Span>>;
 
@@ -74,86 +77,14 @@ class AppendChooser {
   }
   // Returns true if the ids tell which of its records the target lacks.
   bool CanTell(const TopicAtMoment& then) const {
-    return IsSameTopic(&then) || (HasIdsOfTarget(then) && !has_unknown_restore_);
+    return IsSameTopic(&then) || (HasIdsOfTarget(then) && !earlier_.has_unknown_restore);
   }
-  std::string LifeOf(const TopicAtMoment& then) const {
-    return then.described.id.IsZero() ? absl::StrCat(Printable(cluster_id()), "/", topic_)
-                                      : then.described.id.ToString();
-  }
-
-  absl::Status ReadEarlierAppends() {
-    for (const auto& [number, log] : in_use_.partitions) {
-      const auto found = target_.appends().find({in_use_.name, number});
-      if (!IsChosen(number) || found == target_.appends().end()) continue;
-      const RestoreNote& note = found->second;
-      taken_[number] = note.AppendedRanges();
-      if (note.step == RestoreStep::kWriting || (noted_ == nullptr && IsOfThisCommand(note))) noted_ = &note;
-    }
-    for (const auto& [number, ranges] : taken_) {
-      const RestoreNote& note = target_.appends().at({in_use_.name, number});
-      if (IsOfThisCommand(note) && noted_->point == note.point)
-        choice_.notes[{in_use_.name, number}] = note;
-      else if (note.step == RestoreStep::kWriting)
-        return RefuseUnfinished(note);
-    }
-    return absl::OkStatus();
-  }
-
-  bool IsOfThisCommand(const RestoreNote& note) const {
-    return note.source_topic == topic_ && note.range_flags == words_ && backup_.FindPoint(note.point) != nullptr;
-  }
-
-  absl::Status RefuseUnfinished(const RestoreNote& note) const {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "topic ", in_use_.name, " has an unfinished append",
-        backup_.FindPoint(note.point) == nullptr
-            ? " from a moment that this backup lacks; finish it with its own backup, if that still has the moment"
-            : absl::StrCat("; finish it first, from topic ", note.source_topic, " and with ",
-                           note.range_flags.empty() ? "no --at and no range" : note.range_flags)));
-  }
-
-  absl::Status ReadEarlierRestores() {
-    for (const auto& [number, log] : in_use_.partitions) {
-      const auto found = target_.notes().find({in_use_.name, number});
-      if (!IsChosen(number) || found == target_.notes().end()) continue;
-      const RestoreNote& note = found->second;
-      if (note.step == RestoreStep::kWriting)
-        return absl::FailedPreconditionError(
-            absl::StrCat("topic ", in_use_.name,
-                         " has an unfinished restore, whose records an append would duplicate; finish it "
-                         "without --append, or restore under another name"));
-      if (note.source_topic != topic_) continue;
-      const MomentSummary* const point = backup_.FindPoint(note.point);
-      has_unknown_restore_ |= point == nullptr;
-      if (point == nullptr) continue;
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, IndexOf(point)));
-      if (then == nullptr || !then->marks.contains(number)) continue;
-      const PartitionMark& mark = then->marks.at(number);
-      taken_[number].push_back({LifeOf(*then), note.range.value_or(OffsetRange{mark.start, mark.end})});
-      SLIP_RETURN_IF_ERROR(CheckNotRestoredSince(number, taken_[number].back()));
-    }
-    return absl::OkStatus();
-  }
-
-  // An append that has stopped before its first batch leaves an empty partition, which a restore accepts.
-  absl::Status CheckNotRestoredSince(int32_t partition, const RangeOfLife& restored) const {
-    const auto found = choice_.notes.find({in_use_.name, partition});
-    if (found == choice_.notes.end()) return absl::OkStatus();
-    const RestoreNote& note = found->second;
-    if (note.step != RestoreStep::kWriting || note.append->life != restored.life ||
-        std::max(note.range->from, restored.offsets.from) >= std::min(note.range->to, restored.offsets.to))
-      return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        absl::StrCat("topic ", in_use_.name,
-                     " has an unfinished append of records that were restored since; delete the topic's offsets in "
-                     "group ",
-                     kAppendNotesGroup));
-  }
+  std::string LifeOf(const TopicAtMoment& then) const { return NameOfLife(backup_, topic_, then); }
 
   FoundSpan FindSpan() {
-    if (noted_ != nullptr) {
-      const MomentSummary *const moment = backup_.FindPoint(noted_->point),
-                                 *since = backup_.FindPoint(noted_->append->since);
+    if (earlier_.noted != nullptr) {
+      const MomentSummary *const moment = backup_.FindPoint(earlier_.noted->point),
+                                 *since = backup_.FindPoint(earlier_.noted->append->since);
       return std::optional(Span{IndexOf(since != nullptr ? since : moment), IndexOf(moment)});
     }
     const MomentSummary* const at = backup_.Choose(flags_.at);
@@ -192,25 +123,42 @@ class AppendChooser {
         SLIP_ASSIGN_OR_RETURN(before, moments_.FindLast(topic_, *moment + 1, ends_search));
         if (!before) break;
         SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const found, moments_.At(topic_, *before));
-        if (IsSameTopic(found)) return ReachBack({*before, *newest_of_same});
+        if (IsSameTopic(found)) {
+          SLIP_ASSIGN_OR_RETURN(const std::optional<Span> span, SearchSameTopic({*before, *newest_of_same}));
+          if (span) return span;
+          SLIP_ASSIGN_OR_RETURN(before, moments_.FindBeforeLife(topic_, *before));
+        }
       } else {
-        if (Lacks(*then, *then)) return std::optional(Span{*moment, *moment});
+        if (Lacks(*then, *then)) {
+          const Span span{*moment, *moment};
+          SLIP_ASSIGN_OR_RETURN(const bool is_in_time, IsInTime(span));
+          if (is_in_time) return std::optional(span);
+        }
         SLIP_ASSIGN_OR_RETURN(before, moments_.FindBeforeLife(topic_, *moment));
-        if (!before) break;
       }
+      if (!before) break;
       SLIP_ASSIGN_OR_RETURN(moment, moments_.FindLastWith(topic_, *before + 1));
     }
     return std::nullopt;
   }
 
-  // A wrong retention deletes in many steps, so the records begin where the log started before it was set. A range may
-  // begin in any moment.
-  FoundSpan ReachBack(Span span) {
+  // A range may begin in any moment. One without a beginning does so only if it ends before the last deleted records.
+  FoundSpan SearchSameTopic(Span last_deletion) {
+    for (const bool is_whole_life : {flags_.from_offset || !flags_.from_time.empty(), true}) {
+      SLIP_ASSIGN_OR_RETURN(const Span span, ReachBack(last_deletion, is_whole_life));
+      SLIP_ASSIGN_OR_RETURN(const bool is_in_time, IsInTime(span));
+      if (is_in_time) return std::optional(span);
+    }
+    return std::nullopt;
+  }
+
+  // A wrong retention deletes in many steps, so the records begin where the log started before it was set.
+  absl::StatusOr<Span> ReachBack(Span span, bool is_whole_life) {
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.since));
     const TopicSettings wrong = RetentionOf(then->described);
     TopicSettings present;
     for (const auto& [name, setting] : in_use_.settings) present[name] = setting.value.value_or("-1");
-    if (flags_.from_offset || !flags_.from_time.empty()) {
+    if (is_whole_life) {
       SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before, moments_.FindBeforeLife(topic_, span.since));
       span.since = before ? *before + 1 : 0;
     } else if (HasShorterRetention(wrong, present)) {
@@ -230,7 +178,7 @@ class AppendChooser {
       if (!newest->marks.contains(number) || newest->marks.at(number).lineage.EndOf(oldest) < Offset{0})
         span.moment = span.since;
     }
-    return std::optional(span);
+    return span;
   }
 
   PartitionRanges RangesOf(const TopicAtMoment& since, const TopicAtMoment& then) const {
@@ -246,29 +194,52 @@ class AppendChooser {
   }
 
   std::vector<OffsetRange> LeaveOutTaken(const TopicAtMoment& then, int32_t partition, OffsetRange range) const {
-    const auto found = taken_.find(partition);
-    return LeaveOutRanges({LifeOf(then), range}, found == taken_.end() ? std::vector<RangeOfLife>() : found->second);
+    const auto found = earlier_.taken.find(partition);
+    return LeaveOutRanges({LifeOf(then), range},
+                          found == earlier_.taken.end() ? std::vector<RangeOfLife>() : found->second);
   }
 
+  bool LacksSomeOf(const PartitionRanges& ranges, const TopicAtMoment& then) const {
+    return std::ranges::any_of(
+        ranges, [&](const auto& each) { return !LeaveOutTaken(then, each.first.partition, each.second).empty(); });
+  }
+
+  // Does not look at --from-time and --to-time.
   bool Lacks(const TopicAtMoment& since, const TopicAtMoment& then) const {
-    return std::ranges::any_of(RangesOf(since, then), [&](const auto& each) {
-      return !LeaveOutTaken(then, each.first.partition, each.second).empty();
-    });
+    return LacksSomeOf(RangesOf(since, then), then);
   }
 
-  absl::Status TakeSpan(Span span) {
+  // Returns false if --from-time and --to-time choose none of the span's records that the target lacks.
+  absl::StatusOr<bool> IsInTime(Span span) {
+    if (flags_.from_time.empty() && flags_.to_time.empty()) return true;
+    SLIP_ASSIGN_OR_RETURN(const PartitionRanges ranges, RangesInTime(span));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.moment));
+    return LacksSomeOf(ranges, *then);
+  }
+
+  // Leaves out the partitions for which an earlier run of this command has decided.
+  absl::StatusOr<PartitionRanges> RangesInTime(Span span) {
+    if (ranges_in_time_.contains(span)) return ranges_in_time_.at(span);
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, moments_.At(topic_, span.since));
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.moment));
     if (since == nullptr || then == nullptr) return absl::DataLossError("the catalog has lost a topic of a moment");
-    const MomentSummary& moment = backup_.history.moments[span.moment];
     PartitionRanges ranges = RangesOf(*since, *then);
     std::erase_if(ranges, [&](const auto& each) {
-      return choice_.notes.contains({in_use_.name, each.first.partition});
+      return earlier_.own_notes.contains({in_use_.name, each.first.partition});
     });
     if (!ranges.empty()) {
-      SLIP_ASSIGN_OR_RETURN(ranges, LimitByTimeFlags(backup_, moment, std::move(ranges), flags_));
+      SLIP_ASSIGN_OR_RETURN(ranges,
+                            LimitByTimeFlags(backup_, backup_.history.moments[span.moment], std::move(ranges), flags_));
     }
-    bool has_records = noted_ != nullptr;
+    ranges_in_time_[span] = ranges;
+    return ranges;
+  }
+
+  absl::Status TakeSpan(Span span) {
+    SLIP_ASSIGN_OR_RETURN(const PartitionRanges ranges, RangesInTime(span));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.moment));
+    const MomentSummary& moment = backup_.history.moments[span.moment];
+    bool has_records = earlier_.noted != nullptr;
     for (const auto& [name, range] : ranges) {
       const TopicPartition to{in_use_.name, name.partition};
       const std::vector<OffsetRange> left = LeaveOutTaken(*then, name.partition, range);
@@ -303,7 +274,7 @@ class AppendChooser {
       for (const auto& [number, log] : in_use_.partitions)
         if (IsChosen(number) && then.marks.contains(number))
           later += std::max<int64_t>(log.start - then.marks.at(number).end, 0);
-      if (later > 0 && noted_ == nullptr && !flags_.to_offset && flags_.to_time.empty())
+      if (later > 0 && earlier_.noted == nullptr && !flags_.to_offset && flags_.to_time.empty())
         choice_.remarks.push_back(absl::StrCat("topic ", topic_, " has also deleted ", later,
                                                " later offsets, which this moment does not have"));
       return absl::OkStatus();
@@ -324,10 +295,9 @@ class AppendChooser {
   const std::string& topic_;
   const TopicInUse& in_use_;
   const RestoreFlags& flags_;
-  const std::string words_;                            // --at and the range
-  std::map<int32_t, std::vector<RangeOfLife>> taken_;  // what restores and appends have written into the partitions
-  const RestoreNote* noted_ = nullptr;                 // by an earlier run of this command
-  bool has_unknown_restore_ = false;                   // from a moment that this backup lacks
+  const std::string words_;  // --at and the range
+  EarlierWrites earlier_;
+  std::map<Span, PartitionRanges> ranges_in_time_;  // finding a time downloads records
   AppendChoice choice_;
 };
 

@@ -1,5 +1,6 @@
 #include "tool/backup/restore_append.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -50,6 +51,21 @@ AppendedRecords AppendedRecordsOf(const RecordSurvey& survey) {
   if (survey.oldest < Timestamp{0}) return {survey.records, survey.bytes};
   return {survey.records, survey.bytes, std::max<int64_t>(now - survey.oldest.value, 0),
           std::max<int64_t>(survey.newest.value - now, 0)};
+}
+
+// A topic that was created again has the default limit. The batches of a resumed append were checked by its first run.
+absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice,
+                             const std::map<TopicPartition, RecordSurvey>& surveys) {
+  int64_t largest = 0, limit = 0;
+  for (const auto& [to, note] : choice.notes)
+    if (IsNewAppend(note)) largest = std::max(largest, surveys.at({note.source_topic, to.partition}).batch_bytes_max);
+  const auto setting = topic.settings.find("max.message.bytes");
+  if (setting == topic.settings.end() || !absl::SimpleAtoi(setting->second.value.value_or(""), &limit) ||
+      largest <= limit)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("topic ", topic.name, " of the target has max.message.bytes=", limit,
+                   ", and would refuse a record batch of ", largest, " bytes; raise it above that"));
 }
 
 // One run of `restore --append`. It plans and checks all topics before it writes to one.
@@ -215,6 +231,7 @@ class ClusterAppendRun {
         if (IsNewAppend(note)) note.append->records = AppendedRecordsOf(surveys->at({note.source_topic, to.partition}));
       PrintChoice(name, choice);
       SLIP_RETURN_IF_ERROR(CheckRecords(in_use_.at(name), choice));
+      SLIP_RETURN_IF_ERROR(CannotStart(CheckBatchesFit(in_use_.at(name), choice, *surveys)));
     }
     return absl::OkStatus();
   }
