@@ -78,8 +78,8 @@ def conda_licences(conda: Path, libraries: list[Path]) -> str:
     return text
 
 
-def debian_licences(debian: Path) -> str:
-    return "".join(f"\n==== {name}\n\n{(debian / 'usr/share/doc' / name / 'copyright').read_text()}" for name in DEBIAN_PACKAGES)
+def debian_licences(debian: Path, packages: list[str]) -> str:
+    return "".join(f"\n==== {name}\n\n{(debian / 'usr/share/doc' / name / 'copyright').read_text()}" for name in packages)
 
 
 def main() -> int:
@@ -101,7 +101,7 @@ def main() -> int:
     for file in program, *home.iterdir():
         check_glibc(file)
     with open(prefix / "share" / "doc" / "slipstream" / "copyright", "a") as licences:
-        licences.write(debian_licences(debian) + conda_licences(conda, list(libraries.values())))
+        licences.write(debian_licences(debian, DEBIAN_PACKAGES) + conda_licences(conda, list(libraries.values())))
     return 0
 
 

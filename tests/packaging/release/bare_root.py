@@ -16,7 +16,7 @@ sys.path[:0] = [str(TESTS / folder) for folder in ("support", "kafka", "backup")
 BUILD = TESTS.parent / "build"
 DIST = BUILD / "dist"
 PROCESSORS = os.environ.get("SLIPSTREAM_PROCESSORS", "x86_64 aarch64").split()
-os.environ["SLIPSTREAM"] = str(BUILD / "dist-x86_64" / "build" / "slipstream")  # for what runs outside of a root
+os.environ.setdefault("SLIPSTREAM", str(BUILD / "dist-x86_64" / "build" / "slipstream"))  # for what runs outside of a root
 
 GLIBC = re.compile(r"(lib(c|m|dl|rt|pthread|resolv|util|nss_files)|ld-linux-[\w-]+)\.so\.\d")
 # The arguments are the root, a directory that has the same path inside, and the command.
@@ -57,22 +57,33 @@ def add_programs(root: Path, *names: str) -> None:
             put(root, library, Path(library).read_bytes()).chmod(0o755)
 
 
+def add_glibc(path: Path, processor: str, shared: Path) -> None:
+    """Makes `path` a root with glibc 2.28. `shared`: a directory that its programs see too."""
+    for folder in "bin", "opt", "proc", str(shared).lstrip("/"):
+        (path / folder).mkdir(parents=True, exist_ok=True)
+    put(path, "dev/null", b"")
+    put(path, "etc/hosts", b"127.0.0.1 localhost\n")
+    put(path, "etc/nsswitch.conf", b"hosts: files\n")
+    for library in (BUILD / f"dist-{processor}" / "tools" / f"{processor}-conda-linux-gnu" / "sysroot" / "lib64").iterdir():
+        if GLIBC.fullmatch(library.name):
+            assert library.name != "libc.so.6" or library.resolve().name == "libc-2.28.so", library.resolve()
+            folder = "lib" if library.name.startswith("ld-linux-aarch64") else "lib64"
+            put(path, f"{folder}/{library.name}", library.read_bytes()).chmod(0o755)
+
+
+def entering(path: Path, shared: Path, environment: dict[str, str | Path]) -> list[str | Path]:
+    """Returns the start of a command that runs in such a root, with no other variables."""
+    variables = [f"{name}={value}" for name, value in {"AWS_EC2_METADATA_DISABLED": "true", **environment}.items()]
+    return ["unshare", "--mount", "sh", "-c", ENTER, "sh", path, shared, "env", "-i", *variables, "/usr/sbin/chroot", path]
+
+
 class BareRoot:
     """The tar is unpacked in /opt, and the program runs through a link in /bin. The root for aarch64 also has qemu."""
 
     def __init__(self, path: Path, processor: str, shared: Path) -> None:
         """`shared`: a directory that the program sees too."""
         self.path, self.processor, self._shared = path, processor, shared
-        for folder in "bin", "opt", "proc", str(shared).lstrip("/"):
-            (path / folder).mkdir(parents=True, exist_ok=True)
-        put(path, "dev/null", b"")
-        put(path, "etc/hosts", b"127.0.0.1 localhost\n")
-        put(path, "etc/nsswitch.conf", b"hosts: files\n")
-        for library in (BUILD / f"dist-{processor}" / "tools" / f"{processor}-conda-linux-gnu" / "sysroot" / "lib64").iterdir():
-            if GLIBC.fullmatch(library.name):
-                assert library.name != "libc.so.6" or library.resolve().name == "libc-2.28.so", library.resolve()
-                folder = "lib" if library.name.startswith("ld-linux-aarch64") else "lib64"
-                put(path, f"{folder}/{library.name}", library.read_bytes()).chmod(0o755)
+        add_glibc(path, processor, shared)
         output_of("tar", "-C", path / "opt", "-xf", released(f"slipstream-*-linux-{processor}.tar.gz"))
         [self.unpacked] = (path / "opt").iterdir()
         (path / "bin" / "slipstream").symlink_to(f"/opt/{self.unpacked.name}/bin/slipstream")
@@ -81,6 +92,4 @@ class BareRoot:
 
     def options(self, **environment: str) -> dict[str, object]:
         """Returns the options with which a ProgramTestCase runs the program in this root. It gets no other variables."""
-        variables = [f"{name}={value}" for name, value in {"AWS_EC2_METADATA_DISABLED": "true", **environment}.items()]
-        return {"command": "/bin/slipstream", "prefix": ["unshare", "--mount", "sh", "-c", ENTER, "sh", self.path, self._shared,
-                                                         "env", "-i", *variables, "/usr/sbin/chroot", self.path, *self._emulator]}
+        return {"command": "/bin/slipstream", "prefix": [*entering(self.path, self._shared, environment), *self._emulator]}

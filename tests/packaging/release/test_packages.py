@@ -24,7 +24,7 @@ class PackagesTest(ProgramTestCase):
             with self.subTest(processor):
                 tar, deb, rpm = (self.work / f"{kind}-{processor}" for kind in ("tar", "deb", "rpm"))
                 tar.mkdir()
-                output_of("tar", "-C", tar, "--strip-components=1", "-xf", released(f"*-{processor}.tar.gz"))
+                output_of("tar", "-C", tar, "--strip-components=1", "-xf", released(f"slipstream-*-{processor}.tar.gz"))
                 output_of("dpkg-deb", "--extract", released(f"*_{DEBIAN_NAMES[processor]}.deb"), deb)
                 output_of("rpm", "--root", rpm, "--install", "--nodeps", "--noscripts", "--ignorearch", released(f"*.{processor}.rpm"))
                 files = files_in(tar)
