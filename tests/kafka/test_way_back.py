@@ -15,10 +15,9 @@ sys.path.append(str(ROOT / "tests" / "released"))
 from client import Client  # noqa: E402
 
 GUIDE = "roll-back-a-wave.md"
+PROPERTIES = code_blocks("migrate-a-cluster.md")[0].replace("node.id=100", "node.id=101").replace("west", "east")
 # A guide with one more command fails here, until the test runs that too.
-PROPERTIES = code_blocks(GUIDE)[0]
-LINK_BACK, PROMOTE, VERIFY, DELETE = commands_of(GUIDE)[PROPERTIES.count("\n"):]
-
+LINK_BACK, PROMOTE, VERIFY, DELETE = commands_of(GUIDE)
 
 class WayBackTest(TopicsTestCase):
     def begin(self, command):
@@ -36,7 +35,7 @@ class WayBackTest(TopicsTestCase):
         """`shop` has moved and stays in the west. `stock` has not moved."""
         east, west = self.cluster, self.target
         self.places = {"east1:9092": east.bootstrap, "east1:9093": f"127.0.0.1:{east.port}", "west1:9092": west.bootstrap,
-                       "link2:9092": f"127.0.0.1:{free_port_range(1)}", "/data/back": self.work / "back"}
+                       "link1:9092": f"127.0.0.1:{free_port_range(1)}", "/data/link": self.work / "back"}
         for topic in "billing", "shop", "stock":
             east.driver.create_topic(topic, [[1]], retention_ms=90 * DAY_MS)
         east.driver.produce("billing", 100)
