@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Mapping
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -71,7 +72,7 @@ def add_glibc(path: Path, processor: str, shared: Path) -> None:
             put(path, f"{folder}/{library.name}", library.read_bytes()).chmod(0o755)
 
 
-def entering(path: Path, shared: Path, environment: dict[str, str | Path]) -> list[str | Path]:
+def entering(path: Path, shared: Path, environment: Mapping[str, str | Path]) -> list[str | Path]:
     """Returns the start of a command that runs in such a root, with no other variables."""
     variables = [f"{name}={value}" for name, value in {"AWS_EC2_METADATA_DISABLED": "true", **environment}.items()]
     return ["unshare", "--mount", "sh", "-c", ENTER, "sh", path, shared, "env", "-i", *variables, "/usr/sbin/chroot", path]
