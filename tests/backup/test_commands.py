@@ -1,18 +1,29 @@
 """backup, restore, verify and list with an embedded leader and a directory."""
 
+import contextlib
 import gzip
 import json
 import os
+import pathlib
 import signal
 import subprocess
+import sys
 import time
 import urllib.request
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "situations"))
 
 from leader_backups import LeaderBackupTestCase
 
 # isort: split
+from clusters import id_of
 from log_files import read_log
+from messages import FETCH
 from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from proxy import Proxy
+from records import log, old_message, split
+
+INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state")
 
 
 class BackupCommandsTest(LeaderBackupTestCase):
@@ -200,3 +211,43 @@ class BackupCommandsTest(LeaderBackupTestCase):
         self.assert_one_line(EXIT_USAGE, ["--keep", "after list or prune"], "backup", "--keep", "1d", "prune", self.location)
         self.lead("another", "--generate", "orders:1:1KB")
         self.assert_one_line(EXIT_CANNOT_START, ["is the backup of cluster"], *self.backup_args())
+
+
+def convert_internal_topics(call):
+    response = call.forward()
+    for partition in (partition for topic in response["topics"] if topic["name"] in INTERNAL_TOPICS for partition in topic["partitions"]):
+        partition["records"] = b"".join(old_message(offset, "a", 1, is_compressed=False) for offset, _ in split(partition["records"] or b""))
+    return response
+
+
+class OldFormatTest(LeaderBackupTestCase):
+    """The internal topics have a message format from before Kafka 0.11, as with log.message.format.version=0.10.2."""
+
+    def add_internal_topics(self):
+        """Only the second partition of each has records. REQUIRES: the leader is stopped."""
+        (self.home / "source" / ".kafka_cleanshutdown").unlink()
+        for topic in INTERNAL_TOPICS:
+            for index, letters in enumerate(("", "aa")):
+                (partition := self.home / "source" / f"{topic}-{index}").mkdir()
+                (partition / "partition.metadata").write_text(f"version: 0\ntopic_id: {id_of(topic)}")
+                (partition / f"{0:020}.log").write_bytes(log(letters))
+
+    def test_the_backup_asks_for_the_offsets_instead(self):
+        self.produce("orders", "a", "b", "c")
+        self.leader.terminate()
+        self.add_internal_topics()
+        proxy = self.enterContext(contextlib.closing(Proxy()))
+        proxy.release, proxy.rules = "2.4", {FETCH: convert_internal_topics}
+        self.lead("source", "--advertise", proxy.address)
+        proxy.connect_to(int(self.address.rpartition(":")[2]))
+        self.address = proxy.address
+        for offset in (1, 2):  # the second run continues the backup
+            self.commit("readers", "orders", offset)
+            run = self.check(EXIT_DONE, *self.backup_args("--until", "caught-up"))
+            for topic in INTERNAL_TOPICS:
+                self.assertEqual(run.stderr.count(f"topic {topic} has a message format from before Kafka 0.11"), 1, str(run))
+            self.restore()
+            groups = json.loads((self.restored / "slipstream-source.json").read_text())["groups"]
+            self.assertEqual(groups, {"readers": {"orders-0": {"offset": offset, "metadata": "note"}}})
+            self.assertEqual(read_log(self.restored / "orders-0"), read_log(self.home / "source" / "orders-0"))
+        self.assertEqual(proxy.mistakes, [])

@@ -1,6 +1,7 @@
 """`restore --append`, ranges, `--throttle` and `--partition`, with `lead` as the cluster that was backed up."""
 
 import itertools
+import re
 import time
 from functools import partial
 
@@ -13,6 +14,7 @@ from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP
 HOUR_MS, WEEK_MS = 3_600_000, 604_800_000
 GROUP_AUTHORIZATION_FAILED = 30
 KILLS = 10
+NOTES_GROUP = "slipstream-mirror-restores-appends"
 SMALL_REQUESTS = ("--property", "max.request.size=3000")  # each has one batch of write()
 
 
@@ -41,9 +43,12 @@ class AppendTestCase(TwoLeadersTestCase):
                          "--format", "json", *extra)
         return self.lines(run, "end")[0]["newest_moment"]
 
-    def create_again(self, partitions=2):
+    def create_empty(self, partitions=2):
         self.cluster.delete("orders")
         self.cluster.create("orders", partitions)
+
+    def create_again(self, partitions=2):
+        self.create_empty(partitions)
         self.write_new()
 
     def lose_topic(self, count=100, age_ms=0):
@@ -76,6 +81,16 @@ class AppendTestCase(TwoLeadersTestCase):
         runs = []
         self.after_write(number, lambda: runs[0].kill())
         runs.append(self.start(*self.restore_args(*SMALL_REQUESTS, *extra)))
+        self.assertLess(runs[0].wait(), 0, str(runs[0]))
+        self.cluster.proxy.rules = {}
+
+    def kill_before_first_write(self, *extra):
+        def kill(_call):
+            runs[0].kill()
+            raise ConnectionError
+
+        runs, self.cluster.proxy.rules = [], {PRODUCE: kill}
+        runs.append(self.start(*self.restore_args(*extra)))
         self.assertLess(runs[0].wait(), 0, str(runs[0]))
         self.cluster.proxy.rules = {}
 
@@ -171,6 +186,19 @@ class RefusalTest(AppendTestCase):
         self.cluster.grow("orders", 3)
         self.assertIn("records keep their partition", self.append().stderr)
 
+    def test_a_batch_above_the_limit_is_named_before_any_write(self):
+        self.write(range(2))
+        self.write(range(2, 12))
+        self.back_up()
+        self.create_again()
+        self.cluster.set("orders", "max.message.bytes", 700)
+        refusal = self.append(expected=EXIT_CANNOT_START).stderr
+        self.assertEqual((self.values(), self.cluster.groups()), (["new"], []))
+        self.append("--to-offset", 4)  # only its part of the large batch counts
+        self.cluster.set("orders", "max.message.bytes", re.search(r"max.message.bytes=700, .* batch of (\d+) bytes", refusal)[1])
+        self.append()
+        self.assertEqual(self.values(), ["new", *old(range(12))])
+
     def test_a_topic_that_was_compacted_needs_another_name(self):
         self.cluster.set("orders", "cleanup.policy", "compact")
         self.lose_topic()
@@ -264,6 +292,39 @@ class ResumeTest(AppendTestCase):
                 self.assertEqual(len(set(self.values())), len(self.values()))
                 self.assertEqual(self.values() == ["new", *old(range(50))], outcome == EXIT_DONE)
 
+    def test_it_begins_again_in_a_new_topic_without_its_batches(self):
+        def create_again(partitions):
+            self.create_again(partitions)
+            raise ConnectionError
+
+        self.lose_topic(count=10)
+        for partitions in (2, 1):
+            with self.subTest(partitions=partitions):
+                self.create_again()
+                self.after_write(1, partial(create_again, partitions))
+                self.assertIn("deleted and created again", self.append(expected=EXIT_RUNTIME).stderr)
+                self.cluster.grow("orders", 3)
+                self.append()
+                self.assertEqual(self.values(), ["new", *old(range(10))])
+
+    def test_it_resumes_no_records_that_were_restored_since(self):
+        self.lose_topic(count=20)
+        self.create_empty()
+        self.kill_before_first_write("--append")
+        self.restore()
+        self.assertRegex(self.append(expected=EXIT_CANNOT_START).stderr, f"restored since.*{NOTES_GROUP}")
+        self.cluster.delete_group(NOTES_GROUP)
+        self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.assertEqual(self.values(), old(range(20)))
+
+    def test_it_resumes_after_a_restore_of_other_records(self):
+        self.lose_topic(count=20)
+        self.create_empty()
+        self.kill_before_first_write("--append", "--to-offset", 10)
+        self.restore("--from-offset", 10)
+        self.append("--to-offset", 10)
+        self.assertEqual(self.values(), old([*range(10, 20), *range(10)]))
+
     def test_a_change_before_the_end_is_no_success(self):
         acts = {"has deleted appended records": partial(self.cluster.delete_records, "orders", 0, 2),
                 "retention.ms": partial(self.cluster.set, "orders", "retention.ms", HOUR_MS),
@@ -297,6 +358,41 @@ class RangeTest(AppendTestCase):
                 place = None if appends else (sum(each < 25 for each in numbers), "")
                 self.assertEqual(self.cluster.committed("billing").get((name, 0)), place)
         self.assertIn("no records for --from-offset 50", self.restore("--from-offset", 50, "--topic-prefix", "x", expected=EXIT_CANNOT_START).stderr)
+
+    def write_hours_ago(self, hours):
+        """The records of 3 hours ago have the numbers 30 to 39."""
+        self.write(range(10 * hours, 10 * hours + 10), age_ms=hours * HOUR_MS)
+
+    def check_appends(self, *steps):
+        """Each step has flags, and the age in hours of the only records that they append."""
+        for flags, hours in steps:
+            before = self.values()
+            self.append(*flags)
+            self.assertEqual(self.values(), before + old(range(10 * hours, 10 * hours + 10)), flags)
+
+    def test_times_choose_among_the_lives_of_a_topic(self):
+        for hours in (7, 5, 3, 1):
+            self.write_hours_ago(hours)
+            self.back_up()
+            self.create_empty()
+        self.write_new()
+        self.assertIn("nothing to append", self.append("--to-time", "8h ago", expected=EXIT_CANNOT_START).stderr)
+        self.check_appends((("--from-time", "6h ago", "--to-time", "4h ago"), 5), (("--to-time", "4h ago"), 7), (("--from-time", "4h ago"), 1),
+                           (("--from-time", "8h ago"), 3))
+
+    def test_times_choose_among_the_deletions_of_a_topic(self):
+        self.write_hours_ago(7)
+        self.back_up()
+        self.create_empty()
+        for hours in (5, 3, 1, 0):
+            self.write_hours_ago(hours)
+        for start in (10, 20, 30):
+            self.back_up()
+            self.cluster.delete_records("orders", 0, start)
+        self.back_up()
+        # A range without a beginning reaches before the last deletion only if it has none of those records.
+        self.check_appends((("--to-time", "6h ago"), 7), (("--to-time", "4h ago"), 5), (("--to-time", "30 minutes ago"), 1),
+                           (("--from-time", "4h ago", "--to-time", "2h ago"), 3))
 
     def test_a_restore_keeps_its_range_and_is_never_called_complete(self):
         self.write(range(100))
