@@ -243,6 +243,11 @@ def object_lost(scene):
     scene.job.backup.lose_disk()
 
 
+@act(Has.SOURCE_BACKUP)
+def object_changed(scene):
+    scene.job.backup.change_byte()
+
+
 @act(Has.NOTHING, changes_flags=True)
 def nothing_selected(scene):
     topics, scene.job.topics = scene.job.topics, [f"{scene.workload.prefix}x.*"]

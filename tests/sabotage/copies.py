@@ -207,10 +207,11 @@ class BackupCopy:
     def change_byte(self):
         """The first value of the oldest object becomes another one. A key of `orders` equals its value."""
         path = self.objects_of_topic()[0]
-        content = path.read_bytes()
-        if not (found := re.search(rb"(\d{9})\x12(\1)", content)):
+        if not (found := re.search(rb"(\d{9})\x12(\1)", self.content_of(path))):
             raise Refused("the object has no record")
-        path.write_bytes(content[:found.start(2)] + b"9" + content[found.start(2) + 1:])
+        content = bytearray(path.read_bytes())
+        content[sealed_backup.position_of(found.start(2)) if self.key_file else found.start(2)] ^= ord("0") ^ ord("9")
+        path.write_bytes(content)
 
     def lose_disk(self):
         """The newest object loses its content."""

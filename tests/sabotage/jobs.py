@@ -3,6 +3,7 @@
 import contextlib
 import enum
 import functools
+import re
 import subprocess
 import sys
 
@@ -33,9 +34,13 @@ class Has(enum.Flag):
 
 
 @functools.cache
+def has_flag(command, flag):
+    """Returns False for a release whose command lacks the flag."""
+    return flag in re.findall(r"--[\w-]+", subprocess.run([program(), command, "--help-all"], capture_output=True, text=True, check=True).stdout)
+
+
 def has_gate():
-    """Returns False for a release without `verify --complete`."""
-    return "--complete" in subprocess.run([program(), "verify", "--help-all"], capture_output=True, text=True, check=True).stdout
+    return has_flag("verify", "--complete")
 
 
 class Job:
@@ -52,6 +57,7 @@ class Job:
     retention_ms = FOREVER  # that its flags ask for
     last_record_bytes = 0  # of each wave
     slowness = 1  # how much longer than others it may need to react
+    has_key = False  # its backup is encrypted
 
     def __init__(self, scene):
         self.scene, self.workspace, self.workload = scene, scene.workspace, scene.workload
@@ -62,6 +68,11 @@ class Job:
         self.runs = []  # since the last start
         self.goal = None  # what the source had at the last start
         self.until = UNTIL_CAUGHT_UP
+        self.key_file, self.key_flags = None, ()
+        if self.has_key:
+            self.key_file = self.workspace.directory / "backup.key"
+            self.key_file.write_text("the key of the encrypted backup\n")
+            self.key_flags = ("--key-file", self.key_file)
         self.copy = self.make_copy()
 
     def make_copy(self):
@@ -119,7 +130,8 @@ class Job:
 
     def start_gate(self):
         flags = ["--complete"] if has_gate() else [] if self.keeps_batches else ["--records"]
-        return self.scene.start("verify", *self.sides(), *self.selection(), *flags, *(["--group", self.workload.group] * self.gate_has_group))
+        return self.scene.start("verify", *self.sides(), *self.key_flags, *self.selection(), *flags,
+                                *(["--group", self.workload.group] * self.gate_has_group))
 
     def start_swapped(self):
         """Starts a mirror from the copy to the original, with all flags that delete."""
@@ -241,24 +253,15 @@ class Backup(Job):
     stores_at_end = True
 
     def make_copy(self):
-        return BackupCopy(self.directory, self.workload)
-
-    def arguments(self):
-        return ["backup", "--bootstrap-server", self.source.address, "--config", self.source.config, *self.selection(),
-                "--group", self.workload.group, "--to", self.directory, *self.until]
-
-
-class EncryptedBackup(Backup):
-    def make_copy(self):
-        self.key_file = self.workspace.directory / "backup.key"
-        self.key_file.write_text("the key of the encrypted backup\n")
         return BackupCopy(self.directory, self.workload, self.key_file)
 
     def arguments(self):
-        return [*super().arguments(), "--key-file", self.key_file]
+        return ["backup", "--bootstrap-server", self.source.address, "--config", self.source.config, *self.selection(),
+                "--group", self.workload.group, "--to", self.directory, *self.key_flags, *self.until]
 
-    def sides(self):
-        return [*super().sides(), "--key-file", self.key_file]
+
+class EncryptedBackup(Backup):
+    has_key = True
 
 
 class Scrub(Backup):
@@ -271,6 +274,10 @@ class Scrub(Backup):
         return [*super().sides(), "--records"]
 
 
+class EncryptedScrub(Scrub):
+    has_key = True
+
+
 class Restore(Job):
     """Its original is a backup, which gets objects of their own for each wave of records."""
 
@@ -278,7 +285,7 @@ class Restore(Job):
 
     def __init__(self, scene):
         super().__init__(scene)
-        self.backup = BackupCopy(self.workspace.directory / "store" / "backup", self.workload)
+        self.backup = BackupCopy(self.workspace.directory / "store" / "backup", self.workload, self.key_file)
         self.store = self.workspace.enter_context(contextlib.closing(ObjectStore(self.backup.directory.parent)))
         self.workspace.proxies.append(self.store)
         self.hold = self.store.hold
@@ -287,7 +294,7 @@ class Restore(Job):
     def after_wave(self):
         self.goal = self.workload.read()
         run = self.scene.start("backup", "--bootstrap-server", self.source.client.address, "--topic", f"{self.workload.prefix}.*",
-                               "--group", self.workload.group, "--to", self.backup.directory, *UNTIL_CAUGHT_UP)
+                               "--group", self.workload.group, "--to", self.backup.directory, *self.key_flags, *UNTIL_CAUGHT_UP)
         assert self.workspace.wait_for_end(run) == 0, "a false alarm: the backup has failed"
         for path in self.backup.objects_of_topic():
             self.store.first_offsets.setdefault(str(path.relative_to(self.store.directory)), self._stored_to)
@@ -305,7 +312,7 @@ class Restore(Job):
         return ["--target", self.target.address, "--target-config", self.target.config] if self.target else ["--log-dir", self.directory]
 
     def arguments(self):
-        return ["restore", "s3://bucket/backup", *self.store.flags, *self.selection(), *self.place()]
+        return ["restore", "s3://bucket/backup", *self.store.flags, *self.key_flags, *self.selection(), *self.place()]
 
     def sides(self):
         return [self.backup.directory, *(self.place() if self.target else [self.directory])]
@@ -324,7 +331,11 @@ class RestoreIntoCluster(Restore):
 
     def start_swapped(self):
         """Restores into the cluster that was backed up."""
-        return self.scene.start("restore", self.backup.directory, "--target", self.source.address)
+        return self.scene.start("restore", self.backup.directory, *self.key_flags, "--target", self.source.address)
+
+
+class EncryptedRestore(RestoreIntoCluster):
+    has_key = True
 
 
 class Append(RestoreIntoCluster):
@@ -375,4 +386,4 @@ class Import(Job):
 
 JOBS = {"follow": Follow, "mirror": Mirror, "standby": Standby, "shared": SharedMirror, "link": Link, "backup": Backup, "scrub": Scrub,
         "restore-cluster": RestoreIntoCluster, "restore-dir": RestoreIntoLogDir, "import": Import,
-        "encrypted": EncryptedBackup, "append": Append}
+        "encrypted": EncryptedBackup, "append": Append, "scrub-encrypted": EncryptedScrub, "restore-encrypted": EncryptedRestore}

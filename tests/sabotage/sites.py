@@ -237,6 +237,8 @@ class Kafkas(contextlib.ExitStack):
 class ObjectStore(http.server.ThreadingHTTPServer):
     """Serves a backup's directory as the bucket of an S3 store, for reading only. `first_offsets` says which objects `hold` holds."""
 
+    request_queue_size = 128  # the program sends up to 32 requests at once, and a dropped connection waits for seconds
+
     def __init__(self, directory):
         super().__init__(("127.0.0.1", 0), ObjectRequest)
         self.directory, self.hold = directory, Hold()

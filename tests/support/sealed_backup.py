@@ -29,6 +29,12 @@ def unseal(master_key, name, sealed):
         raise Unreadable(f"{name} has a wrong tag") from None
 
 
+def position_of(at):
+    """Returns where the byte `at` of the content lies in the stored object."""
+    block, within = divmod(at, BLOCK - SALT - TAG)
+    return block * BLOCK + SALT + within
+
+
 @functools.cache
 def unwrap(text, user_key):
     stored = json.loads(text)
