@@ -13,18 +13,23 @@ import judge
 import reader
 from brokers import ADDED_BROKER, BROKERS, REPLICAS, Cluster
 from clusters import Workspace
+from jobs import has_flag
 from links import Link
+from program_runs import EXIT_DIVERGENCE, Slipstream
 from reader import Contents
 from services import Service
 from steps import Operator
 from store import Store
-from watch import Watch
+from watch import Broken, Watch
 from workload import DAY_MS
 from writers import AGING_DAYS, KINDS, USUAL, Applications, kind_of
 
 MIRRORED, RESTORED = "mirrored.", "restored."  # prefixes in west, where the link's copies have their own names
 KILLS_KAFKA_FROM_SECONDS = 60  # of faults
 ALARMS_EVERY_SECONDS = 2
+APPENDED = ("orders", "payments")  # kinds of topics
+APPEND_SECONDS = 3  # so that faults strike while it writes
+RECORD_BYTES = 40  # about, with its share of a batch's header
 
 
 class Copying:
@@ -40,8 +45,9 @@ class Copying:
         self._mirrors = [Service(workspace, watch, f"mirror{number}", "mirror", *self._mirror_flags(), "--source-config", config,
                                  "--target-config", config, "--group-id", f"{applications.prefix}mirrors", "--replication-factor", REPLICAS,
                                  "--on-gap", f"{self._fleeting}=continue") for number in (1, 2)]
+        self._scrub_flags = ("--scrub", "10s") if has_flag("backup", "--scrub") else ()
         self._backup = Service(workspace, watch, "backup", "backup", "--bootstrap-server", east.bootstrap, "--config", config, *topics,
-                               "--group", self._group, "--interval", "2s", "--to", *self._store.location)
+                               "--group", self._group, "--interval", "2s", *self._scrub_flags, "--to", *self._store.location)
         self._follow = Service(workspace, watch, "follow", "follow", "--bootstrap-server", east.bootstrap, "--config", config, *topics,
                                "--log-dir", self._followed)
         self._jobs = [*self._mirrors, self.link.service, self._backup, self._follow]
@@ -54,7 +60,7 @@ class Copying:
         return {"follow": lambda: reader.read_log_dir(self._followed, source.topics, self._group),
                 "mirror": lambda: self._west.read(source.topics, self._group, MIRRORED),
                 "link": lambda: self._west.read(source.topics, self._group),
-                "backup": lambda: reader.read_backup(self._store.directory, source.topics, self._group)}
+                "backup": lambda: self._store.read(source.topics, self._group)}
 
     def _await_copies(self, rule: str) -> Contents:
         """Returns what the source has."""
@@ -82,6 +88,8 @@ class Copying:
         self._watch.persist("a topic is made beforehand", lambda: west.client.partitions(MIRRORED + self._fleeting) or west.client.create_topic(
             MIRRORED + self._fleeting, KINDS["fleeting"][0], USUAL, BROKERS))
         self._watch.persist("a first commit", lambda: applications.writer("orders").commit(east.client, 0))
+        if self._store.key_flags:
+            self._watch.note("the backup is encrypted")
         for job in self._jobs:
             job.start()
         self._first = self._await_copies("records")
@@ -183,6 +191,8 @@ class Copying:
                 watch.until_clean("replicas", name, lambda: judge.of_files(cluster, cluster.read(source.topics, self._group, prefix), prefix))
             for job in self._jobs:
                 watch.until_clean("alarms", f"the status of {job.name}", lambda: job.troubles(self._excused(job)))
+            if self._scrub_flags:
+                watch.until("progress", "the backup scrubs", lambda: self._backup.status(watch.patience_seconds)["scrubbed_bytes"], 0.5)
         for job in (*self._mirrors, self._backup, self._follow):
             job.stop()
 
@@ -208,9 +218,23 @@ class Copying:
         operator.pass_gate("the mirrors' copy", *self._mirror_flags(), *skipped)
         operator.pass_gate("follow's copy", "--bootstrap-server", self._east.bootstrap, self._followed, "--topic", self._pattern, *skipped)
 
+    def _scrub(self, operator: Operator) -> None:
+        """Reads all kept objects. No fault of this run damages one."""
+        def refuse_alarm(run: Slipstream) -> None:
+            if run.wait() == EXIT_DIVERGENCE:
+                raise Broken("alarms", f"the last scrub: {run}")
+
+        if has_flag("restore", "--scrub"):
+            run = operator.insist("the last scrub", ["restore", *self._store.location, "--check", "--scrub", "1d", "--format", "json"], refuse_alarm)
+            [end] = [line for line in map(json.loads, run.stdout.splitlines()) if line["type"] == "scrub"]
+            if not end["objects"] or end["damaged_objects"] or end["moments_damaged"]:
+                raise Broken("alarms", f"the last scrub: {end}")
+
     def restore(self, operator: Operator) -> None:
         watch, west, source, location = self._watch, self._west, self._last, self._store.location
+        directory = (self._store.directory, *self._store.key_flags)
         operator.insist("backup prune", ["backup", "prune", *location, "--keep", "1d"])  # deletes what killed runs have left
+        self._scrub(operator)
 
         newest = self._workspace.directory / "restored"
         command = ["restore", *location, "--log-dir", newest]
@@ -224,7 +248,7 @@ class Copying:
         operator.run("restore --target", command, families)
         read = functools.partial(west.read, source.topics, self._group, RESTORED)
         watch.until_clean("records", "the restored topics", lambda: judge.of_copy(source, read(), same_offsets=False))
-        operator.pass_gate("the restored topics", self._store.directory, *command[len(location) + 1:], "--records")
+        operator.pass_gate("the restored topics", *directory, *command[len(location) + 1:], "--records")
         operator.insist("restore --apply-retention", [*command[:-2], "--apply-retention"])
         watch.until_clean("settings", "the restored topics", lambda: judge.of_settings(source, read()))
         watch.until_clean("replicas", "the restored topics", lambda: judge.of_replicas(west, west.topics(RESTORED)))
@@ -233,7 +257,32 @@ class Copying:
         moments = [one["moment"] for one in map(json.loads, listed.stdout.splitlines()) if one["type"] == "moment" and not one["partitions_lacking"]]
         for number, moment in enumerate(self._chance.sample(moments, min(len(moments), 5))):
             earlier = self._workspace.directory / f"restored{number}"
-            operator.insist(f"restore --at {moment}", ["restore", self._store.directory, "--at", moment, "--log-dir", earlier])
+            operator.insist(f"restore --at {moment}", ["restore", *directory, "--at", moment, "--log-dir", earlier])
             copy = reader.read_log_dir(earlier, source.topics, "")
             watch.require("records", f"the restore point {moment}", [
                 *judge.of_beginning(source, copy, Contents({})), *judge.of_transactions(source, copy, f"{self._applications.prefix}payments")])
+
+    def append(self, operator: Operator) -> None:
+        """Topics of east are deleted and created again. They get the backup's records while their applications write."""
+        def findings() -> Iterator[str]:
+            now = east.read(topics, self._group)
+            for kind in APPENDED:
+                yield from judge.of_append(old, applications.writer(kind), now)
+
+        if not has_flag("restore", "--append"):
+            return
+        applications, east = self._applications, self._east
+        old = judge.only(self._last, topics := [applications.prefix + kind for kind in APPENDED])
+        for kind, topic in zip(APPENDED, topics):
+            applications.create_again(east, kind, len(old.topics[topic].partitions))
+        applications.write_once(east, topics)
+        size = RECORD_BYTES * sum(len(records) for _, _, records in judge.partitions(old))
+        command = ["restore", *self._store.location, "--target", east.bootstrap, *(f"--topic={topic}" for topic in topics), "--append",
+                   "--throttle", f"{size // APPEND_SECONDS}B/s"]
+        families = [faults.of_store(self._store), faults.of_brokers(east), faults.of_network(east), faults.of_controller(east, may_kill=False),
+                    faults.of_leaders(east, applications.prefix + APPENDED[0])]
+        with applications.working(east, topics, commits_offsets=False):
+            plan_lines = 1 + len(topics)  # a line of progress follows each second
+            if not operator.disturb("restore --append", command, families, lines_min=plan_lines + 1, lines_max=plan_lines + 2):
+                operator.insist("restore --append", command)
+        self._watch.until_clean("records", "the topics after the append", findings)

@@ -105,6 +105,20 @@ def of_confirmed(writers: Iterable[Writer], side: Contents) -> Iterator[str]:
                 yield f"{writer.topic}-{index} lacks {lost.total()} confirmed records, such as {next(iter(lost))}"
 
 
+def of_append(old: Contents, writer: Writer, side: Contents) -> Iterator[str]:
+    """The topic has each old record and each of its new writer once, and each kind in order. Timestamps tell the kinds apart."""
+    old = only(old, [writer.topic])
+    old_until_ms = max(record.time_ms for _, _, records in partitions(old) for record in records)
+    for name, index, records in partitions(old):
+        found = records_in(side, name, index)
+        yield from differences(f"the old part of {name}-{index}", records, [one for one in found if one.time_ms <= old_until_ms], False)
+        values = [record.value or b"" for record in found if record.time_ms > old_until_ms]
+        if values != sorted(kept := set(values)):
+            yield f"{name}-{index} has new records twice, or out of order"
+        if lost := [record.value for record in writer.confirmed.get(index, []) if record.value not in kept]:
+            yield f"{name}-{index} lacks {len(lost)} new records, such as {lost[0]!r}"
+
+
 def of_beginning(source: Contents, copy: Contents, least: Contents) -> Iterator[str]:
     """The copy has the source's first records, with their offsets, and at least those of `least`."""
     for name, index, records in partitions(source, keeping_all=True):

@@ -47,6 +47,7 @@ def play_seed(seed: int, seconds: float, workspace: Workspace, watch: Watch, eas
     moves.migrate(copying.link)
     moves.fail_over_and_back(moves.link_back(copying.link, seconds / 20))
     copying.restore(operator)
+    copying.append(operator)
     for cluster in (east, west):
         cluster.clear()
 

@@ -18,8 +18,8 @@ from watch import Broken, Over, Watch
 
 # No fault of this run loses a record, or needs an operator. So these are never true.
 FALSE_TROUBLES = {"damaged-records", "diverged", "failed", "gap", "incomplete", "keeps-less", "log-offline", "missed-tombstones",
-                  "other-cluster", "written-after-promote"}
-FALSE_WARNINGS = re.compile(r"missed tombstones|lost records|other records|deleted records|another backup|below the high watermark")
+                  "other-cluster", "store-damaged", "written-after-promote"}
+FALSE_WARNINGS = re.compile(r"missed tombstones|lost records|other records|deleted records|another backup|below the high watermark|is damaged")
 NETWORK_FAULT = re.compile(r"connection lost|no response|cannot connect")
 EXIT_SECONDS_MAX = 30  # from the last line of a run to its end
 
@@ -115,6 +115,7 @@ class Service:
         with contextlib.suppress(OSError, http.client.HTTPException):  # it is down or paused
             status = self.status(0.5)
             alarms += [json.dumps(one) for one in status["partition_states"] if one.get("trouble") in FALSE_TROUBLES]
+            alarms += [json.dumps(one) for one in status["troubles"] if one["name"] == "store-damaged"]  # of no partition
             alarms += [json.dumps(one) for audit in status.get("audits", []) for one in audit["troubles"] if one["trouble"] in FALSE_TROUBLES]
         if alarms := [alarm for alarm in alarms if not excused.search(alarm)]:
             raise Broken("alarms", f"{self.name}: {alarms[0]}")

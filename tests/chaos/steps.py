@@ -35,10 +35,11 @@ class Operator:
             raise Broken("exit codes", f"{name}: {run}")
         return run.wait() == EXIT_DONE
 
-    def disturb(self, name: str, arguments: Sequence[object], families: Sequence[Sequence[Fault]], lines_max: int) -> Slipstream | None:
+    def disturb(self, name: str, arguments: Sequence[object], families: Sequence[Sequence[Fault]], lines_max: int,
+                lines_min: int = 0) -> Slipstream | None:
         """Runs the command under faults. Returns the run that has succeeded, if one has.
 
-        The commands print a line for each step. So a fault waits for up to `lines_max` lines, and then for a moment."""
+        The commands print a line for each step. So a fault waits for `lines_min` to `lines_max` lines, and then for a moment."""
         def interrupt(how: signal.Signals) -> Fault:
             def send() -> contextlib.AbstractContextManager[None]:
                 sent.append(how)
@@ -57,7 +58,8 @@ class Operator:
         faults = deal(chance, [*[[interrupt(signal.SIGKILL), interrupt(signal.SIGINT)]] * (1 + len(families) // 4), *families])
         for _ in range(self._strikes):
             run = self._start(name, arguments)
-            drawn = [(next(faults), draw_seconds(chance), chance.randint(0, lines_max), chance.random() ** 4 / 2) for _ in range(self._strikes)]
+            drawn = [(next(faults), draw_seconds(chance), chance.randint(lines_min, lines_max), chance.random() ** 4 / 2)
+                     for _ in range(self._strikes)]
             self._watch.join([self._watch.spawn(functools.partial(strike, *one)) for one in drawn])
             if self._await_end(name, run, sent):
                 return run

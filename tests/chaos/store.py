@@ -1,17 +1,27 @@
 """An object store without a JVM: that of the table of sabotage, which also takes writes here, behind a proxy that fails."""
 
 import contextlib
+import functools
 import os
 import pathlib
 import tempfile
 import threading
 import urllib.parse
+from collections.abc import Iterable
 from typing import cast
 
+import reader
+import sealed_backup
 from clusters import Workspace
 from faulty_proxy import FaultyProxy
+from jobs import has_flag
 from s3_server import S3Server
 from sites import ObjectRequest, ObjectStore
+from watch import Broken
+
+
+def encrypts(seed: int) -> bool:
+    return os.environ.get("SLIPSTREAM_CHAOS_ENCRYPTS", str(1 - seed % 2)) == "1" and has_flag("backup", "--key-file")
 
 
 class WritingRequest(ObjectRequest):
@@ -48,4 +58,18 @@ class Store:
         self.proxy = workspace.enter_context(FaultyProxy(cast(S3Server, self), seed))  # it needs only the port
         self.turn = threading.Lock()  # of faults
         self.directory = bucket / "backup"
-        self.location = ("s3://bucket/backup", "--endpoint", self.proxy.endpoint)
+        self._key_file = workspace.directory / "backup.key"
+        self._key_file.write_text(f"the key of the backup of seed {seed}\n")
+        self._key_file.chmod(0o600)
+        self.key_flags = ("--key-file", str(self._key_file)) if encrypts(seed) else ()
+        self.location = ("s3://bucket/backup", "--endpoint", self.proxy.endpoint, *self.key_flags)
+
+    def read(self, topics: Iterable[str], group: str) -> reader.Contents:
+        @functools.cache  # an object has many ranges
+        def content_of(path: pathlib.Path) -> bytes:
+            return sealed_backup.content_of(self.directory, self._key_file, path) if self.key_flags else path.read_bytes()
+
+        try:
+            return reader.read_backup(self.directory, topics, group, content_of)
+        except sealed_backup.Unreadable as error:
+            raise Broken("records", f"the backup: {error}") from None

@@ -38,6 +38,17 @@ class JudgeTest(unittest.TestCase):
             with self.subTest(values, said=said):
                 self.assertEqual(not list(judge.of_fleeting(writer, Contents({}), side(values, topic=writer.topic), said)), is_right)
 
+    def test_an_append_has_each_old_and_each_new_record_once(self) -> None:
+        writer = Writer("seed1-rows", "group")
+        writer.confirmed = side("xz").topics[writer.topic].partitions  # and y, perhaps
+        for values, is_right in (("xabz", True), ("axybz", True), ("xaz", False), ("xabbz", False), ("xbaz", False), ("xab", False),
+                                 ("xabzz", False), ("zabx", False)):
+            with self.subTest(values):
+                topic = side(values)
+                records = topic.topics[writer.topic].partitions[0]
+                records[:] = [record._replace(time_ms=int(record.key in (b"x", b"y", b"z"))) for record in records]
+                self.assertEqual(not list(judge.of_append(side("ab"), writer, topic)), is_right)
+
     def test_an_earlier_state_is_a_beginning_with_whole_transactions(self) -> None:
         source, least = side("aAbB"), side("aA")
         for values, is_right in (("aA", True), ("aAbB", True), ("aAb", False), ("", False), ("aA.bB", False), ("aAbBc", False)):

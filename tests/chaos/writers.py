@@ -159,6 +159,15 @@ class Applications:
         self.writers = {other: writer for other, writer in self.writers.items() if other != topic}
         self._watch.persist(f"{topic} is deleted", delete)
 
+    def create_again(self, cluster: Cluster, name: str, partitions: int) -> None:
+        """The new topic has a new writer, and gets its further partitions later."""
+        self.delete(cluster, name)
+        self._watch.until("progress", f"{self.prefix}{name} is gone", lambda: not cluster.client.partitions(self.prefix + name))
+        self.create(cluster, name)
+        self.deleted.remove(self.prefix + name)
+        while self.writer(name).partitions < partitions:
+            self.grow(cluster, name)
+
     @contextlib.contextmanager
     def working(self, cluster: Cluster, topics: Iterable[str] | None = None, commits_offsets: bool = True) -> Iterator[None]:
         """The writers of these topics work during the `with` block; None: of all, also of new ones. In the end each must succeed."""
