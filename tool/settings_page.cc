@@ -66,37 +66,80 @@ std::string Table(const std::vector<SettingDescription>& settings) {
   return text + below;
 }
 
-// The settings of a subcommand, without a second description of those that `follow` has too.
-std::string BesideFollow(const char* subcommand, const std::vector<SettingDescription>& follow,
-                         const std::vector<SettingDescription>& settings) {
-  std::vector<SettingDescription> different;
-  std::vector<std::string> same;
-  for (const SettingDescription& setting : settings) {
-    const auto twin = std::ranges::find(follow, setting.name, &SettingDescription::name);
-    if (twin != follow.end() && twin->by_default == setting.by_default && twin->help == setting.help)
-      same.push_back(Code(setting.name));
-    else
-      different.push_back(setting);
+// Settings that the page describes in one table.
+struct Section {
+  std::string subject;  // "logs", "`follow`"
+  std::vector<SettingDescription> settings;
+};
+
+std::string Heading(const std::string& subject) { return absl::StrCat("## Settings of ", subject, "\n\n"); }
+
+const SettingDescription* FindByName(const std::vector<SettingDescription>& settings, const std::string& name) {
+  const auto found = std::ranges::find(settings, name, &SettingDescription::name);
+  return found == settings.end() ? nullptr : &*found;
+}
+
+bool HasTwin(const std::vector<SettingDescription>& settings, const SettingDescription& setting) {
+  const SettingDescription* twin = FindByName(settings, setting.name);
+  return twin != nullptr && twin->by_default == setting.by_default && twin->help == setting.help;
+}
+
+bool IsOfTlsOrSasl(const std::string& name) {
+  return name == "security.protocol" || name.starts_with("ssl.") || name.starts_with("sasl.") ||
+         name.starts_with("https.");
+}
+
+// Prints the settings of a subcommand, and only refers to those that an earlier section describes.
+// Adds its own section to `earlier`.
+std::string SubcommandSection(const char* subcommand, std::vector<SettingDescription> settings,
+                              std::vector<Section>& earlier) {
+  const std::vector<SettingDescription> all = settings;
+  std::string text = "\n" + Heading(Code(subcommand));
+  for (const Section& section : earlier) {
+    std::vector<std::string> same;
+    for (const SettingDescription& setting : settings)
+      if (HasTwin(section.settings, setting)) same.push_back(Code(setting.name));
+    if (same.empty()) continue;
+    const bool has_all = std::ranges::all_of(
+        section.settings, [&](const SettingDescription& setting) { return FindByName(all, setting.name) != nullptr; });
+    text +=
+        Paragraph(has_all ? absl::StrCat("It has all settings of ", section.subject, ".")
+                          : absl::StrCat("It has these of ", section.subject, ": ", absl::StrJoin(same, ", "), "."));
+    std::erase_if(settings, [&](const SettingDescription& setting) { return HasTwin(section.settings, setting); });
   }
-  return absl::StrCat("\n## Settings of `", subcommand, "`\n\n",
-                      Paragraph(absl::StrCat("These are the same as for `follow`: ", absl::StrJoin(same, ", "), ".")),
-                      different.empty() ? "" : "\n" + Table(different));
+  absl::StrAppend(&text, "\n", Table(settings));
+  earlier.push_back({Code(subcommand), std::move(settings)});
+  return text;
+}
+
+// Prints the settings of `follow` in three sections, so that other subcommands can refer to two of them as a whole.
+std::string FollowSections(std::vector<Section>& earlier) {
+  const std::vector<SettingDescription> lead = DescribeLeadSettings();
+  Section follow{"`follow`", {}}, security{"TLS and SASL", {}}, logs{"logs", {}};
+  for (const SettingDescription& setting : DescribeFollowSettings())
+    (IsOfTlsOrSasl(setting.name) ? security : HasTwin(lead, setting) ? logs : follow).settings.push_back(setting);
+  std::string text = absl::StrCat(Heading(follow.subject), "It also has all settings of the next two sections.\n\n",
+                                  Table(follow.settings), "\n", Heading(security.subject), Table(security.settings),
+                                  "\n", Heading(logs.subject), Table(logs.settings));
+  earlier = {security, logs, follow};
+  return text;
 }
 
 }  // namespace
 
 std::string SettingsPage() {
-  const std::vector<SettingDescription> follow = DescribeFollowSettings();
+  std::vector<Section> earlier;
+  std::string text = "<!-- Printed by `slipstream settings`. -->\n" + FollowSections(earlier);
+  text += SubcommandSection("join", DescribeJoinSettings(), earlier);
+  text += SubcommandSection("backup", DescribeBackupSettings(), earlier);
   return absl::StrCat(
-      "<!-- Printed by `slipstream settings`. -->\n## Settings of `follow`\n\n", Table(follow),
-      BesideFollow("lead", follow, DescribeLeadSettings()), BesideFollow("join", follow, DescribeJoinSettings()),
-      BesideFollow("backup", follow, DescribeBackupSettings()),
+      text,
       "\n## Settings of `mirror --config`\n\nThe file is one of MirrorMaker 2. `clusters` names the clusters, "
       "`NAME.bootstrap.servers` their brokers.\n`until`, `timeout`, `dry.run`, `http`, `format`, `log.format` and "
       "`quiet` are as for `follow`.\nTLS and SASL settings are the "
       "same as for `follow`; `NAME.` in front of one sets it for a single cluster.\nThe settings in this table apply "
       "to all flows; `FROM->TO.` in front of one sets it for a single flow:\n\n",
-      Table(DescribeMirrorMakerSettings()),
+      Table(DescribeMirrorMakerSettings()), SubcommandSection("lead", DescribeLeadSettings(), earlier),
       "\n## Settings of `produce`\n\nFor `--producer-property` and `--config`:\n\n", Table(DescribeProducerSettings()),
       "\nFor `--property`, which says how lines are read:\n\n", Table(DescribeLineSettings()),
       "\n## Settings of `consume`\n\nFor `--consumer-property` and `--config`:\n\n", Table(DescribeConsumerSettings()),

@@ -18,8 +18,10 @@ TEST(SettingsPageTest, TheManualHasWhatTheProgramPrints) {
   const std::string page = SettingsPage();
   const size_t at = manual->find(page.substr(0, page.find('\n')));
   ASSERT_NE(at, std::string::npos);
-  EXPECT_EQ(manual->substr(at), page) << "write it again: sed -i '/^<!-- Printed/,$d' docs/reference/settings.md; "
-                                         "build/release/slipstream settings >> docs/reference/settings.md";
+  // The manual leaves the settings of `lead`, `produce` and `consume`, which come last, to --help-all.
+  EXPECT_EQ(manual->substr(at), page.substr(0, page.find("\n## Settings of `lead`")))
+      << "write it again: sed -i '/^<!-- Printed/,$d' docs/reference/settings.md; build/release/slipstream settings | "
+         "sed '/^## Settings of .lead/,$d' | head -n -1 >> docs/reference/settings.md";
 }
 
 TEST(SettingsPageTest, BoundsComeFromTheChecksInTheUnitOfTheDefault) {
