@@ -71,7 +71,7 @@ asio::awaitable<absl::Status> CutOver::Run() {
     absl::Status result = absl::UnavailableError("leaders, replicas or partitions keep changing: try again");
     if (++repeats[*step] <= kRepeatsMax) result = co_await Take(*step);
     if (!result.ok()) co_return GiveUp(result);
-    taken.Add(*step);
+    taken.Add(*step == CutOverStep::kProveAgain && !is_paused_ ? CutOverStep::kResume : *step);
   }
 }
 
@@ -158,7 +158,10 @@ asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransaction
 asio::awaitable<absl::Status> CutOver::ProveAgain() {
   SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost());
   SLIP_CO_ASSIGN_OR_RETURN(const AuditReport proof, co_await WaitForProof(/*is_paused=*/true));
-  TellOfProof(proof);
+  if (proof.holds())
+    TellOfProof(proof);
+  else
+    EndPause();  // the source has a new topic or partition, which the first audit has not seen
   co_return absl::OkStatus();
 }
 

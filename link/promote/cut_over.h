@@ -111,7 +111,8 @@ class CutOver {
   // Audits, and checks what offsets do not show. kUnavailable: the source has records or ends of transactions that
   // nobody can copy yet.
   asio::awaitable<absl::StatusOr<AuditReport>> AuditStoppedSource();
-  // Audits until the report holds, while waiting can help. `is_paused`: records are not copied any more.
+  // Audits until the report holds, while waiting can help. `is_paused`: records are not copied any more, so
+  // it also returns a report that lacks a new topic or partition.
   asio::awaitable<absl::StatusOr<AuditReport>> WaitForProof(bool is_paused);
   // Returns the first cause that fails as an error, and tells the others. OK: none does.
   absl::Status Refusal(const AuditReport& report, bool counts_lag) const;

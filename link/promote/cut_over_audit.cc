@@ -123,10 +123,9 @@ asio::awaitable<absl::StatusOr<AuditReport>> CutOver::WaitForProof(bool is_pause
     // An excuse for a lost start must not cost the newest records too.
     if (report.ok() && report->holds() && (is_late || !CatchesUp())) co_return report;
     if (report.ok() && !report->holds()) {
-      const bool may_heal =
-          is_paused ? report->is_only_behind()
-                    : !report->items.empty() && OnlyLacksWhatIsNew(*report, link_.partitions(), chosen_.all);
+      const bool may_heal = !report->items.empty() && OnlyLacksWhatIsNew(*report, link_.partitions(), chosen_.all);
       if (!may_heal) co_return Refusal(*report, /*counts_lag=*/false);
+      if (is_paused && !report->is_only_behind()) co_return report;  // only a link that copies adds what is new
       if (is_paused && LacksNewestRecords(*report))
         co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
     }
