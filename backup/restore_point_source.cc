@@ -49,9 +49,13 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
     };
     const absl::Status read = co_await OnPool(thread_, work);
     for (const WantedRecords& each : wanted_) {
-      if (!each.has_passed_hole) continue;
+      if (each.lost.empty() && each.unended.empty()) continue;
       const std::lock_guard lock(source_.mutex_);
-      source_.with_holes_.insert(each.partition);
+      if (!each.lost.empty()) source_.with_holes_.insert(each.partition);
+      for (const UnendedTransaction& unended : each.unended) {
+        Offset& first = source_.first_unended_.try_emplace(each.partition, unended.offsets.from).first->second;
+        first = std::min(first, unended.offsets.from);
+      }
     }
     if (absl::IsUnavailable(read)) co_return read;
     if (!read.ok())
@@ -136,6 +140,11 @@ absl::Status RestorePointSource::FailureOf(const TopicPartition& partition) cons
 bool RestorePointSource::HasHole(const TopicPartition& partition) const {
   const std::lock_guard lock(mutex_);
   return with_holes_.contains(partition);
+}
+
+std::map<TopicPartition, Offset> RestorePointSource::FirstUnended() const {
+  const std::lock_guard lock(mutex_);
+  return first_unended_;
 }
 
 }  // namespace slipstream

@@ -26,6 +26,8 @@ class RestorePointSource final : public FixedSource {
   std::unique_ptr<LeaderEndpoint> Connect(asio::io_context& io) override;
   absl::Status FailureOf(const TopicPartition& partition) const override;
   bool HasHole(const TopicPartition& partition) const override;
+  // Returns for the responses so far where the first UnendedTransaction of each partition begins.
+  std::map<TopicPartition, Offset> FirstUnended() const;
 
  private:
   class Leader;
@@ -36,9 +38,10 @@ class RestorePointSource final : public FixedSource {
   ClusterMetadata metadata_;
   std::map<Uuid, std::string> names_;  // of the topics, by the ids that they have here
   std::atomic<size_t> endpoints_ = 0;  // that Connect has made
-  mutable std::mutex mutex_;           // for the next two
+  mutable std::mutex mutex_;           // for the next three
   std::map<TopicPartition, absl::Status> failures_;
   std::set<TopicPartition> with_holes_;
+  std::map<TopicPartition, Offset> first_unended_;
 };
 
 }  // namespace slipstream

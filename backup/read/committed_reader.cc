@@ -65,8 +65,10 @@ absl::Status CommittedReader::Read(std::span<WantedRecords> wanted, size_t bytes
     each.damage = partition.damage;
     each.end = partition.planned.mark.end;
     each.is_at_end = each.damage.ok() && partition.next_range == partition.planned.ranges.size();
-    if (!each.batches.empty())
-      each.aborted = partition.outcomes.AbortedWithin(RecordBatchView(each.batches.front()).base_offset(), each.next);
+    if (each.batches.empty()) continue;
+    const Offset first = RecordBatchView(each.batches.front()).base_offset();
+    each.aborted = partition.outcomes.AbortedWithin(first, each.next);
+    each.unended = partition.outcomes.UnendedWithin(first, each.next);
   }
   if (collected.ok()) return collected;
   for (auto& [name, partition] : partitions_) partition.next = Offset{-1};
@@ -137,7 +139,7 @@ absl::Status CommittedReader::Deliver(const RangeReader::Read& read, Partition& 
   SLIP_ASSIGN_OR_RETURN(const TrimmedBatches trimmed, TrimBatches(read, partition.next));
   if (trimmed.has_transactions) SLIP_RETURN_IF_ERROR(FindOutcomes(read.range, partition));
   ++partition.next_range;
-  partition.wanted->has_passed_hole |= !read.damage.ok();
+  if (!read.damage.ok()) partition.wanted->lost.push_back({read.range.from, read.range.end});
   if (trimmed.bytes.empty()) return absl::OkStatus();
   partition.wanted->next = partition.next = trimmed.next;
   partition.wanted->batches.push_back(trimmed.bytes);

@@ -27,11 +27,12 @@ struct WantedRecords {
   // The result. `aborted` decides how a transaction ends. Its marker may say otherwise.
   std::vector<ByteSpan> batches = {};  // whole ones, valid until the next Read. The first may begin below `from`
   std::vector<AbortedTransaction> aborted = {};
-  Offset next = {};  // after them
+  std::vector<UnendedTransaction> unended = {};  // among the aborted ones
+  Offset next = {};                              // after them
   bool is_at_end = false;
-  absl::Status damage = {};  // why no records follow
-  bool has_passed_hole = false;
-  Offset end = {};  // of the partition at the restore point
+  absl::Status damage = {};            // why no records follow
+  std::vector<OffsetRange> lost = {};  // the damaged ranges that it has passed
+  Offset end = {};                     // of the partition at the restore point
 };
 
 // Used by one thread at a time. Blocks.

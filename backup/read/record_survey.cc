@@ -24,19 +24,21 @@ absl::StatusOr<bool> SearchRangeForTime(const RangeReader::Read& read, Timestamp
   std::vector<std::byte> storage;
   bool is_found = false;
   BatchWalker walker(read.bytes);
-  while (!is_found && walker.Next() && walker.batch().base_offset() < read.range.end) {
+  while (walker.Next() && walker.batch().base_offset() < read.range.end) {
     const RecordBatchView batch = walker.batch();
-    if (batch.is_control() || batch.max_timestamp() < time) {
+    if (!is_found && (batch.is_control() || batch.max_timestamp() < time)) {
       place.after_earlier = std::max(place.after_earlier, batch.next_offset());
       continue;
     }
+    if (batch.is_control() || (is_found && batch.RecordTimestamp(0) >= time)) continue;
     SLIP_RETURN_IF_ERROR(ForEachRecord(batch, place.after_earlier, storage, [&](const Record& record) {
-      if (is_found) return;
-      is_found = record.timestamp >= time;
-      if (is_found)
-        place.found = record.offset;
-      else
+      if (record.timestamp >= time) {
+        if (!std::exchange(is_found, true)) place.found = record.offset;
+      } else if (is_found) {
+        place.last_earlier = record.offset;
+      } else {
         place.after_earlier = record.offset + 1;
+      }
     }));
   }
   SLIP_RETURN_IF_ERROR(walker.status());
@@ -75,14 +77,22 @@ absl::Status SurveyBatch(const RecordBatchView& batch, OffsetRange range, Record
   return absl::OkStatus();
 }
 
-absl::Status SurveyWanted(const WantedRecords& wanted, OffsetRange range, RecordSurvey& survey) {
-  PartitionData data;
-  data.aborted_transactions = wanted.aborted;
-  AbortedBatches aborted(data);
-  for (const ByteSpan batches : wanted.batches)
-    for (BatchWalker walker(batches); walker.Next();)
-      if (!aborted.Contains(walker.batch())) SLIP_RETURN_IF_ERROR(SurveyBatch(walker.batch(), range, survey));
-  return wanted.next < range.to ? wanted.damage : absl::OkStatus();
+absl::Status SurveyWanted(const WantedRecords& wanted, const RecordSet& set, RecordSurvey& survey) {
+  AbortedBatches aborted(wanted.aborted);
+  for (const ByteSpan batches : wanted.batches) {
+    for (BatchWalker walker(batches); walker.Next();) {
+      const RecordBatchView batch = walker.batch();
+      if (aborted.Contains(batch)) continue;
+      for (const OffsetRange& part : set.PartsOf({batch.base_offset(), batch.next_offset()}, batch.producer_id()))
+        SLIP_RETURN_IF_ERROR(SurveyBatch(batch, part, survey));
+    }
+  }
+  for (const UnendedTransaction& each : wanted.unended)
+    if (!set.PartsOf(each.offsets, each.producer_id).empty() && std::ranges::count(survey.unended, each) == 0)
+      survey.unended.push_back(each);
+  for (const OffsetRange& lost : wanted.lost)
+    if (!set.Within(lost).empty()) survey.lost.push_back(lost);
+  return wanted.next < set.bounds().to ? wanted.damage : absl::OkStatus();
 }
 
 }  // namespace
@@ -111,24 +121,29 @@ absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindPlacesOfTime(ObjectSto
   return places;
 }
 
-absl::StatusOr<std::map<TopicPartition, RecordSurvey>> SurveyRanges(
-    ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
-    const std::map<TopicPartition, OffsetRange>& ranges) {
-  std::map<TopicPartition, RecordSurvey> surveys;
+RecordSet RecordSurvey::WithoutUnended(RecordSet set) const {
+  for (const UnendedTransaction& each : unended) set = set.Without(RecordSet(each.offsets, each.producer_id));
+  return set;
+}
+
+absl::StatusOr<RecordSurveys> SurveyRecords(ObjectStore& store, const RestorePlan& plan,
+                                            const TransactionLedger& ledger, const RecordSets& sets) {
+  RecordSurveys surveys;
   std::vector<WantedRecords> wanted;
-  for (const auto& [name, range] : ranges) {
+  for (const auto& [name, set] : sets) {
     surveys[name] = {};
-    if (range.from < range.to) wanted.push_back({name, range.from});
+    if (!set.empty()) wanted.push_back({name, set.bounds().from});
   }
   CommittedReader reader(store, plan, ledger);
   while (!wanted.empty()) {
     SLIP_RETURN_IF_ERROR(reader.Read(wanted, kSurveyedBytesAtOnce, kSurveyWaitMax));
     for (WantedRecords& each : wanted) {
-      SLIP_RETURN_IF_ERROR(SurveyWanted(each, ranges.at(each.partition), surveys.at(each.partition)));
+      SLIP_RETURN_IF_ERROR(SurveyWanted(each, sets.at(each.partition), surveys.at(each.partition)));
       each.from = each.next;
     }
-    std::erase_if(
-        wanted, [&](const WantedRecords& each) { return each.is_at_end || each.next >= ranges.at(each.partition).to; });
+    std::erase_if(wanted, [&](const WantedRecords& each) {
+      return each.is_at_end || each.next >= sets.at(each.partition).bounds().to;
+    });
   }
   return surveys;
 }

@@ -6,9 +6,11 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
-#include "backup/read/transaction_ledger.h"
+#include "backup/read/transaction_outcomes.h"
 #include "backup/restore_plan.h"
+#include "fetcher/client/record_set.h"
 
 namespace slipstream {
 
@@ -16,6 +18,8 @@ namespace slipstream {
 struct PlaceOfTime {
   Offset after_earlier;  // after the record before the one that was found; the mark's start if there is none
   Offset found;          // of the first record with that timestamp or a later one; the mark's end if there is none
+  // The last record after it with an earlier timestamp, as far as its stored range shows; -1: there is none.
+  Offset last_earlier = {};
 };
 // Searches the chosen partitions from the starts of their marks. Damaged ranges count as missing offsets.
 absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindPlacesOfTime(ObjectStore& store, const RestorePlan& plan,
@@ -25,10 +29,15 @@ struct RecordSurvey {
   int64_t records = 0, bytes = 0;
   int64_t batch_bytes_max = 0;
   Timestamp oldest, newest;  // as the headers of the batches tell; -1: no record has a timestamp
+  // What the count leaves out.
+  std::vector<UnendedTransaction> unended;
+  std::vector<OffsetRange> lost;
+
+  RecordSet WithoutUnended(RecordSet set) const;
 };
-// Counts the committed records of these ranges. kDataLoss: one is damaged, and the plan does not pass damage.
-absl::StatusOr<std::map<TopicPartition, RecordSurvey>> SurveyRanges(
-    ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
-    const std::map<TopicPartition, OffsetRange>& ranges);
+using RecordSurveys = std::map<TopicPartition, RecordSurvey>;
+// Counts the committed records of these sets. kDataLoss: one is damaged, and the plan does not pass damage.
+absl::StatusOr<RecordSurveys> SurveyRecords(ObjectStore& store, const RestorePlan& plan,
+                                            const TransactionLedger& ledger, const RecordSets& sets);
 
 }  // namespace slipstream

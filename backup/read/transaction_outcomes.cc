@@ -47,4 +47,12 @@ std::vector<AbortedTransaction> TransactionOutcomes::AbortedWithin(Offset from, 
   return within;
 }
 
+std::vector<UnendedTransaction> TransactionOutcomes::UnendedWithin(Offset from, Offset to) const {
+  std::vector<UnendedTransaction> within;
+  for (auto each = std::ranges::lower_bound(aborted_, from, {}, &Aborted::marker); each != aborted_.end(); ++each)
+    if (each->transaction.first_offset < to && at_moment_.IsOwnMarker(each->marker))
+      within.push_back({each->transaction.producer_id, {each->transaction.first_offset, each->marker}});
+  return within;
+}
+
 }  // namespace slipstream

@@ -12,6 +12,13 @@
 
 namespace slipstream {
 
+// A transaction that counts as aborted only because it had not ended at the restore point, or where a hole begins.
+struct UnendedTransaction {
+  int64_t producer_id = -1;
+  OffsetRange offsets;
+  bool operator==(const UnendedTransaction&) const = default;
+};
+
 class TransactionOutcomes {
  public:
   // `plan` and `ledger` outlive this. REQUIRES: `partition` is a key in plan.partitions.
@@ -26,6 +33,7 @@ class TransactionOutcomes {
   bool KnowsAllBelow(Offset end) const;
   // Returns the aborted transactions that overlap these offsets. REQUIRES: KnowsAllBelow(to).
   std::vector<AbortedTransaction> AbortedWithin(Offset from, Offset to) const;
+  std::vector<UnendedTransaction> UnendedWithin(Offset from, Offset to) const;  // some of those
 
  private:
   struct Aborted {

@@ -10,6 +10,7 @@
 #include "fetcher/client/fetched_batches.h"
 #include "log/async_event.h"
 #include "log/io/aligned_buffer.h"
+#include "log/record_batch_writer.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -26,6 +27,7 @@ class RangedSource::Leader final : public LeaderEndpoint {
       : source_(source), whole_(source.whole_.Connect(io)), pause_(io.get_executor()) {
     for (const auto& [name, topic] : source.metadata().topics) names_[topic.topic_id] = name;
     for (const auto& [name, range] : source.ranges_) partitions_[name].end = range.to;
+    for (const auto& [name, records] : source.chosen_) partitions_[name].chosen = &records;
   }
 
   BrokerId broker_id() const override { return whole_->broker_id(); }
@@ -55,6 +57,7 @@ class RangedSource::Leader final : public LeaderEndpoint {
  private:
   struct Partition {
     Offset end{std::numeric_limits<int64_t>::max()};  // no record of the range lies at or after it
+    const RecordSet* chosen = nullptr;                // nullptr: all
     // What is left of the last response of the whole source.
     Offset next, high_watermark;
     ByteSpan unsent;
@@ -145,27 +148,46 @@ class RangedSource::Leader final : public LeaderEndpoint {
 
   // Takes unsent batches while `bytes` stays within its limit.
   absl::Status TakeBatches(Partition& partition, int64_t bytes_max, int64_t& bytes, std::vector<ByteSpan>& batches) {
+    const auto take = [&](ByteSpan batch) {
+      bytes += std::ssize(batch);
+      batches.push_back(batch);
+    };
+    Offset taken_to = partition.next;
     BatchWalker walker(partition.unsent);
     while (partition.next < partition.end && walker.Next()) {
-      RecordBatchView batch = walker.batch();
+      const RecordBatchView batch = walker.batch();
       if (batch.base_offset() >= partition.end) {  // compaction has removed the last records of the range
         partition.end = partition.next;
         break;
       }
       if (bytes > 0 && std::ssize(batch.bytes()) > bytes_max - bytes) break;
       partition.unsent = partition.unsent.subspan(batch.bytes().size());
-      if (batch.next_offset() > partition.end) {
-        SLIP_ASSIGN_OR_RETURN(std::vector<std::byte> cut, CutBatch(batch, batch.base_offset(), partition.end));
-        batch = RecordBatchView(cut_.emplace_back(std::move(cut)));
+      const OffsetRange wanted{std::max(batch.base_offset(), partition.next),
+                               std::min(batch.next_offset(), partition.end)};
+      const std::vector<OffsetRange> parts = partition.chosen == nullptr || batch.is_control()
+                                                 ? std::vector<OffsetRange>(1, wanted)
+                                                 : partition.chosen->PartsOf(wanted, batch.producer_id());
+      for (const OffsetRange& part : parts) {
+        taken_to = part.to;
+        if (part.from == wanted.from && part.to == batch.next_offset()) {
+          take(batch.bytes());
+          continue;
+        }
+        SLIP_ASSIGN_OR_RETURN(std::vector<std::byte> cut, CutBatch(batch, part.from, part.to));
+        take(cut_.emplace_back(std::move(cut)));
       }
       // The next response must not name a transaction whose marker this one has: its producer may commit the next one.
       if (batch.is_control())
         std::erase_if(partition.aborted, [&](const AbortedTransaction& each) {
           return each.producer_id == batch.producer_id() && each.first_offset <= batch.base_offset();
         });
-      partition.next = batch.next_offset();
-      bytes += std::ssize(batch.bytes());
-      batches.push_back(batch.bytes());
+      partition.next = wanted.to;
+    }
+    if (taken_to < partition.next) {  // an empty batch moves the reader past the records that are left out
+      RecordBatchWriter writer({.base_offset = partition.next + -1});
+      writer.SkipTo(1);
+      SLIP_ASSIGN_OR_RETURN(std::vector<std::byte> empty, std::move(writer).Finish());
+      take(cut_.emplace_back(std::move(empty)));
     }
     return walker.status();
   }
@@ -175,7 +197,7 @@ class RangedSource::Leader final : public LeaderEndpoint {
   std::map<Uuid, std::string> names_;
   std::map<TopicPartition, Partition> partitions_;
   FetchExchange fetched_;
-  std::vector<std::vector<std::byte>> cut_;  // the last batches of ranges, until they are in the response
+  std::vector<std::vector<std::byte>> cut_;  // parts of batches, until they are in the response
   BufferPool responses_{kRangedResponsesKept};
   InterruptibleSleep pause_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "fetcher/client/fixed_source.h"
+#include "fetcher/client/record_set.h"
 #include "mirror/restore/restore_order.h"
 
 namespace slipstream {
@@ -14,8 +15,9 @@ class RangedSource final : public FixedSource {
  public:
   // `whole` outlives this, and starts where the ranges do. A partition without a range keeps its end.
   // `is_throttled`: a response has at most the bytes that its request asks for, or one batch.
-  RangedSource(FixedSource& whole, PartitionRanges ranges, bool is_throttled)
-      : whole_(whole), ranges_(std::move(ranges)), is_throttled_(is_throttled) {}
+  // `chosen`: of these partitions it has only these records, and all markers.
+  RangedSource(FixedSource& whole, PartitionRanges ranges, bool is_throttled, RecordSets chosen = {})
+      : whole_(whole), ranges_(std::move(ranges)), chosen_(std::move(chosen)), is_throttled_(is_throttled) {}
 
   const ClusterMetadata& metadata() const override { return whole_.metadata(); }
   Offset StartOf(const TopicPartition& partition) const override { return whole_.StartOf(partition); }
@@ -28,6 +30,7 @@ class RangedSource final : public FixedSource {
 
   FixedSource& whole_;
   const PartitionRanges ranges_;
+  const RecordSets chosen_;
   const bool is_throttled_;
 };
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <tuple>
 #include <utility>
 
 #include "log/crc32c.h"
@@ -13,23 +12,45 @@ namespace {
 // Releases that know no ranges must not resume a note with one, so it has another format.
 constexpr int kRestoreNoteFormat = 1, kRangeNoteFormat = 2;
 
-void SortRangesOfLives(std::vector<RangeOfLife>& ranges) {
-  std::ranges::sort(ranges, [](const RangeOfLife& one, const RangeOfLife& other) {
-    return std::tie(one.life, one.offsets.from) < std::tie(other.life, other.offsets.from);
-  });
+Offset NotedOffset(const nlohmann::json& number) { return Offset{number.get<int64_t>()}; }
+
+// A piece is [from, to], or [from, to, has_all, [exceptions]].
+nlohmann::json PrintNotedRecords(const RecordSet& records) {
+  nlohmann::json pieces = nlohmann::json::array();
+  for (const auto& [offsets, has_all, exceptions] : records.pieces()) {
+    pieces.push_back(nlohmann::json::array({offsets.from.value, offsets.to.value}));
+    if (exceptions.empty()) continue;
+    pieces.back().push_back(has_all);
+    pieces.back().push_back(exceptions);
+  }
+  return pieces;
 }
 
-Offset NotedOffset(const nlohmann::json& number) { return Offset{number.get<int64_t>()}; }
+// Throws as nlohmann::json does.
+RecordSet ParseNotedRecords(const nlohmann::json& json) {
+  RecordSet records;
+  for (const nlohmann::json& piece : json) {
+    const OffsetRange offsets{NotedOffset(piece.at(0)), NotedOffset(piece.at(1))};
+    if (piece.size() == 2)
+      records.Add({offsets});
+    else
+      records.Add({offsets, piece.at(2).get<bool>(), piece.at(3).get<std::set<int64_t>>()});
+  }
+  return records;
+}
 
 nlohmann::json PrintAppendNote(const AppendNote& note) {
   nlohmann::json earlier = nlohmann::json::array();
-  for (const auto& [life, offsets] : note.earlier)
-    earlier.push_back(nlohmann::json::array({life, offsets.from.value, offsets.to.value}));
+  for (const NotedWrite& write : note.earlier)
+    earlier.push_back(nlohmann::json::array({write.life, PrintNotedRecords(write.records), write.at_target.from.value,
+                                             write.at_target.to.value, write.count, write.has_unknown_hole}));
   const AppendedRecords& records = note.records;
   return {{"life", note.life},
           {"since", note.since},
           {"records", {records.count, records.bytes, records.age_ms, records.lead_ms}},
           {"batches", {note.first_batch.value, note.checkpoint.value}},
+          {"chosen", PrintNotedRecords(note.chosen)},
+          {"start", note.log_start.value},
           {"earlier", std::move(earlier)}};
 }
 
@@ -42,37 +63,30 @@ AppendNote ParseAppendNote(const nlohmann::json& json) {
   note.records = {number(0), number(1), number(2), number(3)};
   note.first_batch = NotedOffset(json.at("batches").at(0));
   note.checkpoint = NotedOffset(json.at("batches").at(1));
+  note.chosen = ParseNotedRecords(json.at("chosen"));
+  note.log_start = NotedOffset(json.at("start"));
   for (const nlohmann::json& each : json.at("earlier"))
-    note.earlier.push_back({each.at(0).get<std::string>(), {NotedOffset(each.at(1)), NotedOffset(each.at(2))}});
+    note.earlier.push_back({each.at(0).get<std::string>(),
+                            ParseNotedRecords(each.at(1)),
+                            {NotedOffset(each.at(2)), NotedOffset(each.at(3))},
+                            each.at(4).get<int64_t>(),
+                            each.at(5).get<bool>()});
   return note;
 }
 
 }  // namespace
 
-std::vector<OffsetRange> LeaveOutRanges(const RangeOfLife& wanted, std::vector<RangeOfLife> taken) {
-  SortRangesOfLives(taken);
-  std::vector<OffsetRange> left;
-  Offset from = wanted.offsets.from;
-  for (const auto& [life, offsets] : taken) {
-    if (life != wanted.life || offsets.from >= std::min(offsets.to, wanted.offsets.to)) continue;
-    if (offsets.from > from) left.push_back({from, offsets.from});
-    from = std::max(from, offsets.to);
-  }
-  if (from < wanted.offsets.to) left.push_back({from, wanted.offsets.to});
-  return left;
-}
-
-std::vector<RangeOfLife> RestoreNote::AppendedRanges() const {
-  std::vector<RangeOfLife> all = append->earlier, joined;
-  if (range->from < range->to) all.push_back({append->life, *range});
-  SortRangesOfLives(all);
-  for (RangeOfLife& each : all) {
-    if (joined.empty() || joined.back().life != each.life || joined.back().offsets.to < each.offsets.from)
-      joined.push_back(std::move(each));
-    else
-      joined.back().offsets.to = std::max(joined.back().offsets.to, each.offsets.to);
-  }
-  return joined;
+std::vector<NotedWrite> RestoreNote::AllAppends() const {
+  std::vector<NotedWrite> all = append->earlier;
+  if (append->chosen.empty()) return all;
+  const Offset begin = append->first_batch < Offset{0} ? append->checkpoint : append->first_batch;
+  const int64_t count = next.target.value;
+  all.push_back({append->life,
+                 append->chosen,
+                 {begin, append->checkpoint},
+                 count,
+                 step != RestoreStep::kWriting && count < append->records.count});
+  return all;
 }
 
 bool RestoreNote::ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const {

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/record_set.h"
 #include "fetcher/follow_notice.h"
 #include "mirror/groups/copied_offsets.h"
 #include "mirror/position/position_note.h"
@@ -25,15 +26,15 @@ enum class RestoreStep : uint8_t {
   kConfigured,  // its topic has the settings of the restore point
 };
 
-// Offsets of one topic of the source. A topic that is created again begins another life.
-struct RangeOfLife {
-  std::string life;
-  OffsetRange offsets;
-  bool operator==(const RangeOfLife&) const = default;
+// What one restore or append has written into a partition.
+struct NotedWrite {
+  std::string life;   // of the source's topic. A topic that is created again begins another life
+  RecordSet records;  // at the source; never empty
+  OffsetRange at_target;
+  int64_t count = 0;
+  bool has_unknown_hole = false;  // it has passed lost records, which `records` includes
+  bool operator==(const NotedWrite&) const = default;
 };
-
-// Returns the parts of `wanted` that none of `taken` has, in order.
-std::vector<OffsetRange> LeaveOutRanges(const RangeOfLife& wanted, std::vector<RangeOfLife> taken);
 
 // The records that an append is to write into a partition.
 struct AppendedRecords {
@@ -46,9 +47,11 @@ struct AppendNote {
   std::string life;
   std::string since;  // the restore point at whose log start offsets the records begin
   AppendedRecords records;
-  Offset first_batch;                // at the target; -1: none is written yet
-  Offset checkpoint;                 // after its last batch there, or where the log ended before its first one
-  std::vector<RangeOfLife> earlier;  // what finished appends have written there
+  Offset first_batch;               // at the target; -1: none is written yet
+  Offset checkpoint;                // after its last batch there, or where the log ended before its first one
+  std::vector<NotedWrite> earlier;  // what finished appends have written there
+  RecordSet chosen;                 // the part of its range that it writes
+  Offset log_start;                 // of the target, at its start
 };
 
 struct RestoreNote {
@@ -79,8 +82,8 @@ struct RestoreNote {
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;
   bool is_handed_over() const { return step == RestoreStep::kConfigured && !is_short; }  // clients may use it
   bool LacksGroup(const std::string& group) const;
-  // Returns the ranges of this append and the earlier ones, with neighbours joined. REQUIRES: it is an append.
-  std::vector<RangeOfLife> AppendedRanges() const;
+  // Returns this append and the earlier ones. REQUIRES: it is an append.
+  std::vector<NotedWrite> AllAppends() const;
 };
 
 uint32_t HashOfWords(absl::string_view text);  // the same in every process

@@ -33,6 +33,7 @@ constexpr std::array<std::pair<absl::string_view, int>, 10> kZoneAbbreviations =
                                                                                    {"MDT", -6},
                                                                                    {"PDT", -7},
                                                                                    {"PST", -8}}};
+constexpr std::array<absl::string_view, 4> kAmbiguousZones = {"AST", "BST", "CST", "IST"};
 // With their seconds.
 constexpr std::array<std::pair<absl::string_view, int>, 13> kAgoUnits = {{{"s", 1},
                                                                           {"sec", 1},
@@ -185,6 +186,10 @@ absl::StatusOr<Timestamp> ParseDayAndTime(absl::string_view text, const std::str
                        absl::FormatTime("%Ez", local.pre, *local_zone), "'"));
     return Timestamp{absl::ToUnixMillis(local.pre) + absl::ToUnixMillis(parsed) % 1000};
   }
+  for (const absl::string_view name : kAmbiguousZones)
+    if (absl::EndsWith(time, absl::StrCat(" ", name)))
+      return absl::InvalidArgumentError(absl::StrCat(
+          quoted, " has the zone ", name, ", which means several; write the offset from UTC instead, such as +05:30"));
   return absl::InvalidArgumentError(absl::StrCat(quoted,
                                                  " is no time such as '2026-12-22 14:29', '2026-12-22 14:29:30 "
                                                  "+01:00', 'yesterday 14:00 Europe/Berlin' or '2h ago'"));

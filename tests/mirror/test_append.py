@@ -131,9 +131,10 @@ class AccidentTest(AppendTestCase):
             self.cluster.delete_records("orders", 0, start)
         self.cluster.set("orders", "retention.ms", WEEK_MS)
         self.back_up()
-        self.assertIn("63 records that it has deleted", self.append().stdout)
+        self.assertRegex(self.append(expected=EXIT_CANNOT_START).stderr, "63 records of its last deletion, and 10 of earlier ones")
+        self.assertIn("63 records that it has deleted", self.append("--last-deletion").stdout)
         self.assertEqual(self.values(), old([*range(73, 90), *range(10, 73)]))
-        self.append()
+        self.append("--last-deletion")
         self.append("--from-offset", 5)
         self.assertEqual(self.values(), old([*range(73, 90), *range(10, 73), *range(5, 10)]))
 
@@ -334,7 +335,11 @@ class ResumeTest(AppendTestCase):
             with self.subTest(words):
                 self.create_again()
                 self.after_write(1, act)
-                for _ in range(2):
+                self.assertIn(words, self.append(expected=EXIT_DIVERGENCE).stderr)
+                if "deleted" in words:
+                    self.append()
+                    self.assertEqual(self.values(), old([*range(1, 10), 0]))
+                else:
                     self.assertIn(words, self.append(expected=EXIT_DIVERGENCE).stderr)
 
 
@@ -390,9 +395,8 @@ class RangeTest(AppendTestCase):
             self.back_up()
             self.cluster.delete_records("orders", 0, start)
         self.back_up()
-        # A range without a beginning reaches before the last deletion only if it has none of those records.
-        self.check_appends((("--to-time", "6h ago"), 7), (("--to-time", "4h ago"), 5), (("--to-time", "30 minutes ago"), 1),
-                           (("--from-time", "4h ago", "--to-time", "2h ago"), 3))
+        self.check_appends((("--to-time", "6h ago"), 7), (("--to-time", "4h ago"), 5), (("--from-time", "4h ago", "--to-time", "2h ago"), 3),
+                           (("--to-time", "30 minutes ago"), 1))
 
     def test_a_restore_keeps_its_range_and_is_never_called_complete(self):
         self.write(range(100))
@@ -410,11 +414,11 @@ class RangeTest(AppendTestCase):
     def test_no_range_is_appended_twice(self):
         self.lose_topic(count=50)
         self.append("--from-offset", 20, "--to-offset", 30)
-        self.assertIn("has got offsets 20 to 29 before", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.append("--from-offset", 3, "--to-offset", 7)
         self.append("--to-offset", 25)
         self.assertIn("nothing to append", self.append("--from-offset", 3, "--to-offset", 28, expected=EXIT_CANNOT_START).stderr)
         self.append()
-        self.assertEqual(self.values(), ["new", *old([*range(20, 30), *range(20), *range(30, 50)])])
+        self.assertEqual(self.values(), ["new", *old([*range(20, 30), *range(3, 7), *range(3), *range(7, 20), *range(30, 50)])])
 
     def test_every_restore_has_a_throttle(self):
         def measure(call):

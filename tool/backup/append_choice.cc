@@ -1,311 +1,241 @@
 #include "tool/backup/append_choice.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <compare>
-#include <map>
 #include <optional>
 #include <utility>
 
-#include "audit/deletion_rules.h"
 #include "log/status.h"
-#include "settings/time/point_in_time.h"
-#include "tool/backup/earlier_writes.h"
+#include "tool/backup/append_remarks.h"
+#include "tool/backup/last_accident.h"
 #include "tool/backup/restore_ranges.h"
+#include "tool/output/amounts.h"
 
 namespace slipstream {
 namespace {
 
-// A limit that a moment does not know was the brokers' default, and counts as longer than any other.
-bool HasShorterRetention(const TopicSettings& one, const TopicSettings& other) {
-  return std::ranges::any_of(one, [&](const auto& limit) {
-    const auto found = other.find(limit.first);
-    return DeletesMore(limit.first, limit.second, found == other.end() ? "-1" : found->second);
+// After a new copy or a truncation a moment may not know the branches of older records.
+bool KnowsRecordsOf(const TopicAtMoment& newer, const TopicAtMoment& older) {
+  return std::ranges::all_of(older.marks, [&](const auto& each) {
+    const Lineage& lineage = each.second.lineage;
+    const BranchId oldest = lineage.ancestors.empty() ? lineage.branch : lineage.ancestors.front().branch;
+    const auto found = newer.marks.find(each.first);
+    return found != newer.marks.end() &&
+           (found->second.start <= each.second.start || found->second.lineage.EndOf(oldest) >= Offset{0});
   });
 }
 
 class AppendChooser {
  public:
-  AppendChooser(const AppendSides& sides, const std::string& topic, const TopicInUse& in_use, const RestoreFlags& flags)
-      : backup_(sides.backup),
-        moments_(sides.moments),
-        target_(sides.target),
-        topic_(topic),
-        in_use_(in_use),
-        flags_(flags),
-        words_(absl::StripAsciiWhitespace(
-            absl::StrCat(flags.at.empty() ? "" : "--at '" + flags.at + "' ", RangeFlagsOf(flags)))) {}
+  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier)
+      : request_(request),
+        earlier_(earlier),
+        flags_(request.flags),
+        has_range_(!RangeFlagsOf(flags_).empty()),
+        lacking_(request, earlier) {}
 
   absl::StatusOr<AppendChoice> Choose() {
-    SLIP_ASSIGN_OR_RETURN(
-        earlier_, ReadEarlierWrites({backup_, moments_, target_}, {topic_, in_use_, flags_.partitions, words_}));
-    choice_.notes = earlier_.own_notes;
-    SLIP_ASSIGN_OR_RETURN(const std::optional<Span> span, FindSpan());
-    if (span) SLIP_RETURN_IF_ERROR(TakeSpan(*span));
-    if (choice_.moment == nullptr && choice_.remarks.empty())
-      choice_.remarks.push_back(absl::StrCat("topic ", in_use_.name, " lacks no record ",
-                                             words_.empty() ? "of this backup" : "that " + words_ + " chooses",
-                                             ", except those that were restored or appended before"));
+    std::optional<Found> found;
+    if (earlier_.noted == nullptr || earlier_.noted->step != RestoreStep::kWriting) {
+      SLIP_ASSIGN_OR_RETURN(found, Search());
+    }
+    if (!found && earlier_.noted != nullptr) {
+      choice_.notes = earlier_.own_notes;
+      SLIP_ASSIGN_OR_RETURN(found, Take(NotedSpan()));
+    }
+    if (found) SLIP_RETURN_IF_ERROR(Note(*found));
+    const std::vector<std::string> undecided = lacking_.Remarks();
+    choice_.remarks.insert(choice_.remarks.begin(), undecided.begin(), undecided.end());
+    if (!found && choice_.remarks.size() == undecided.size()) choice_.remarks.push_back(ExplainNothing());
     return std::move(choice_);
   }
 
  private:
-  struct Span {
-    size_t since = 0, moment = 0;  // as in AppendChoice
-    auto operator<=>(const Span&) const = default;
+  struct Found {
+    AppendSpan span;
+    RecordSets records = {};
   };
-  using FoundSpan = absl::StatusOr<std::optional<Span>>;
+  using Searched = absl::StatusOr<std::optional<Found>>;
 
-  size_t IndexOf(const MomentSummary* moment) const {
-    return static_cast<size_t>(moment - backup_.history.moments.data());
-  }
-  std::string AtFlagOf(size_t moment) const {
-    return absl::StrCat("--at '", FormatMomentTime(backup_.history.moments[moment].time), "'");
-  }
-  bool IsChosen(int32_t partition) const {
-    return flags_.partitions.empty() || std::ranges::count(flags_.partitions, partition) > 0;
-  }
-  const std::string& cluster_id() const { return backup_.catalog.head().header.cluster_id; }
-  bool HasIdsOfTarget(const TopicAtMoment& then) const {
-    return cluster_id() == target_.metadata().cluster_id && topic_ == in_use_.name && !then.described.id.IsZero() &&
-           !in_use_.id.IsZero();
-  }
-  bool IsSameTopic(const TopicAtMoment* then) const {
-    return then != nullptr && HasIdsOfTarget(*then) && then->described.id == in_use_.id;
-  }
   // Returns true if the ids tell which of its records the target lacks.
   bool CanTell(const TopicAtMoment& then) const {
-    return IsSameTopic(&then) || (HasIdsOfTarget(then) && !earlier_.has_unknown_restore);
+    return request_.IsSameTopic(&then) || (request_.HasIdsOfTarget(then) && !earlier_.has_unknown_restore);
   }
-  std::string LifeOf(const TopicAtMoment& then) const { return NameOfLife(backup_, topic_, then); }
 
-  FoundSpan FindSpan() {
-    if (earlier_.noted != nullptr) {
-      const MomentSummary *const moment = backup_.FindPoint(earlier_.noted->point),
-                                 *since = backup_.FindPoint(earlier_.noted->append->since);
-      return std::optional(Span{IndexOf(since != nullptr ? since : moment), IndexOf(moment)});
-    }
-    const MomentSummary* const at = backup_.Choose(flags_.at);
-    if (at == nullptr) return backup_.Plan(flags_.at, AnyPartition).status();  // which says why
-    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> last, moments_.FindLastWith(topic_, IndexOf(at) + 1));
-    if (!last || (!flags_.at.empty() && *last != IndexOf(at))) {
-      choice_.remarks.push_back(absl::StrCat("the backup has no topic ", topic_,
+  AppendSpan NotedSpan() const {
+    const MomentSummary *const moment = request_.backup.FindPoint(earlier_.noted->point),
+                               *since = request_.backup.FindPoint(earlier_.noted->append->since);
+    return {request_.IndexOf(since != nullptr ? since : moment), request_.IndexOf(moment)};
+  }
+
+  // Returns true if an earlier run of this command could have chosen the moment's records, and has not.
+  bool WasPassedOver(size_t moment) const {
+    if (earlier_.noted == nullptr) return false;
+    const MomentSummary* const since = request_.backup.FindPoint(earlier_.noted->append->since);
+    return since != nullptr && moment < request_.IndexOf(since);
+  }
+
+  Searched Search() {
+    // "2h ago" would choose another moment now.
+    if (earlier_.noted != nullptr && !flags_.at.empty()) return SearchLife(NotedSpan().moment);
+    const MomentSummary* const at = request_.backup.Choose(flags_.at);
+    if (at == nullptr) return request_.backup.Plan(flags_.at, AnyPartition).status();  // which says why
+    SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
+                          request_.moments.FindLastWith(request_.topic, request_.IndexOf(at) + 1));
+    if (!last || (!flags_.at.empty() && *last != request_.IndexOf(at))) {
+      choice_.remarks.push_back(absl::StrCat("the backup has no topic ", request_.topic,
                                              flags_.at.empty() ? "" : " at that time",
-                                             last ? "; it is last in " + AtFlagOf(*last) : ""));
+                                             last ? "; it is last in " + request_.AtFlagOf(*last) : ""));
       return std::nullopt;
     }
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, *last));
-    if (!CanTell(*then) && RangeFlagsOf(flags_).empty()) return AskForRange();
-    if (flags_.at.empty() && CanTell(*then)) return SearchFrom(*last);
-    return std::optional(Span{*last, *last});
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(*last));
+    const bool has_one_life = !flags_.at.empty() || !CanTell(*newest);
+    if (has_one_life) return SearchLife(earlier_.noted != nullptr ? NotedSpan().moment : *last);
+    while (last && !WasPassedOver(*last)) {
+      SLIP_ASSIGN_OR_RETURN(std::optional<Found> found, SearchLife(*last));
+      if (found) return found;
+      SLIP_ASSIGN_OR_RETURN(last, request_.FindEarlierLife(*last));
+    }
+    return std::nullopt;
   }
 
-  absl::Status AskForRange() const {
+  // Searches the life of this moment, which is the newest one to use.
+  Searched SearchLife(size_t last) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(last));
+    if (!CanTell(*newest) && !has_range_) return earlier_.noted != nullptr ? Searched(std::nullopt) : AskForRange();
+    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastMomentWithSome(last));
+    const bool is_one_moment = !flags_.at.empty() && !has_range_;
+    if (!since || WasPassedOver(*since) || (is_one_moment && *since != last)) return std::nullopt;
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(*since));
+    AppendSpan span{*since, KnowsRecordsOf(*newest, *then) ? last : *since};
+    if (!is_one_moment) SLIP_RETURN_IF_ERROR(ReachBack(span));
+    SLIP_ASSIGN_OR_RETURN(Found found, Take(span));
+    if (CountOffsetsOf(found.records) == 0) return std::nullopt;
+    return std::optional(std::move(found));
+  }
+
+  Searched AskForRange() const {
     return absl::FailedPreconditionError(absl::StrCat(
-        "it is not known which records topic ", in_use_.name,
-        " lacks: it has another name or cluster than in the "
-        "backup, has no id, or was restored. Choose them with --from-time and --to-time, or all with --from-offset 0"));
+        "it is not known which records topic ", request_.in_use.name,
+        " lacks: it has another name or cluster than in the backup, has no id, or was restored. Choose them with "
+        "--from-time and --to-time; --from-offset 0 takes all, and duplicates those that it has"));
   }
 
-  // Returns the newest moment that has records which the target lacks. REQUIRES: `last` has the topic.
-  FoundSpan SearchFrom(size_t last) {
-    std::optional<size_t> newest_of_same;
-    for (std::optional<size_t> moment = last; moment;) {
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, *moment));
-      if (!CanTell(*then) && RangeFlagsOf(flags_).empty()) return AskForRange();
-      std::optional<size_t> before;
-      if (IsSameTopic(then)) {
-        newest_of_same = newest_of_same.value_or(*moment);
-        SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, moments_.At(topic_, *newest_of_same));
-        const auto ends_search = [&](const TopicAtMoment* each) { return !IsSameTopic(each) || Lacks(*each, *newest); };
-        SLIP_ASSIGN_OR_RETURN(before, moments_.FindLast(topic_, *moment + 1, ends_search));
-        if (!before) break;
-        SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const found, moments_.At(topic_, *before));
-        if (IsSameTopic(found)) {
-          SLIP_ASSIGN_OR_RETURN(const std::optional<Span> span, SearchSameTopic({*before, *newest_of_same}));
-          if (span) return span;
-          SLIP_ASSIGN_OR_RETURN(before, moments_.FindBeforeLife(topic_, *before));
-        }
-      } else {
-        if (Lacks(*then, *then)) {
-          const Span span{*moment, *moment};
-          SLIP_ASSIGN_OR_RETURN(const bool is_in_time, IsInTime(span));
-          if (is_in_time) return std::optional(span);
-        }
-        SLIP_ASSIGN_OR_RETURN(before, moments_.FindBeforeLife(topic_, *moment));
-      }
-      if (!before) break;
-      SLIP_ASSIGN_OR_RETURN(moment, moments_.FindLastWith(topic_, *before + 1));
+  // A range reaches back through the whole life. Without one, the records begin with the last accident.
+  absl::Status ReachBack(AppendSpan& span) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(span.moment));
+    const auto is_out_of_reach = [&](const TopicAtMoment* each) {
+      return each == nullptr || each->described.id != newest->described.id || !KnowsRecordsOf(*newest, *each);
+    };
+    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before,
+                          request_.moments.FindLast(request_.topic, span.since, is_out_of_reach));
+    span.first = before ? *before + 1 : 0;
+    if (has_range_) {
+      span.since = *span.first;
+      return absl::OkStatus();
     }
-    return std::nullopt;
-  }
-
-  // A range may begin in any moment. One without a beginning does so only if it ends before the last deleted records.
-  FoundSpan SearchSameTopic(Span last_deletion) {
-    for (const bool is_whole_life : {flags_.from_offset || !flags_.from_time.empty(), true}) {
-      SLIP_ASSIGN_OR_RETURN(const Span span, ReachBack(last_deletion, is_whole_life));
-      SLIP_ASSIGN_OR_RETURN(const bool is_in_time, IsInTime(span));
-      if (is_in_time) return std::optional(span);
-    }
-    return std::nullopt;
-  }
-
-  // A wrong retention deletes in many steps, so the records begin where the log started before it was set.
-  absl::StatusOr<Span> ReachBack(Span span, bool is_whole_life) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.since));
-    const TopicSettings wrong = RetentionOf(then->described);
-    TopicSettings present;
-    for (const auto& [name, setting] : in_use_.settings) present[name] = setting.value.value_or("-1");
-    if (is_whole_life) {
-      SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before, moments_.FindBeforeLife(topic_, span.since));
-      span.since = before ? *before + 1 : 0;
-    } else if (HasShorterRetention(wrong, present)) {
-      const auto ends_search = [&](const TopicAtMoment* each) {
-        return !IsSameTopic(each) || HasShorterRetention(wrong, RetentionOf(each->described));
-      };
-      SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before, moments_.FindLast(topic_, span.since, ends_search));
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const found, moments_.At(topic_, before.value_or(span.since)));
-      if (IsSameTopic(found)) span.since = before.value_or(span.since);
-    }
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, moments_.At(topic_, span.since));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, moments_.At(topic_, span.moment));
-    // After a new copy or a truncation the newest moment may not know the branches of the older records.
-    for (const auto& [number, mark] : since->marks) {
-      const BranchId oldest =
-          mark.lineage.ancestors.empty() ? mark.lineage.branch : mark.lineage.ancestors.front().branch;
-      if (!newest->marks.contains(number) || newest->marks.at(number).lineage.EndOf(oldest) < Offset{0})
-        span.moment = span.since;
-    }
-    return span;
-  }
-
-  PartitionRanges RangesOf(const TopicAtMoment& since, const TopicAtMoment& then) const {
-    PartitionRanges ranges;
-    for (const auto& [number, mark] : then.marks) {
-      if (!IsChosen(number)) continue;
-      const Offset from = since.marks.contains(number) ? since.marks.at(number).start : Offset{0};
-      const bool may_have_some = IsSameTopic(&then) && in_use_.partitions.contains(number);
-      const Offset to = may_have_some ? std::min(mark.end, in_use_.partitions.at(number).start) : mark.end;
-      ranges[{topic_, number}] = LimitByOffsetFlags({std::min(from, to), to}, flags_);
-    }
-    return ranges;
-  }
-
-  std::vector<OffsetRange> LeaveOutTaken(const TopicAtMoment& then, int32_t partition, OffsetRange range) const {
-    const auto found = earlier_.taken.find(partition);
-    return LeaveOutRanges({LifeOf(then), range},
-                          found == earlier_.taken.end() ? std::vector<RangeOfLife>() : found->second);
-  }
-
-  bool LacksSomeOf(const PartitionRanges& ranges, const TopicAtMoment& then) const {
-    return std::ranges::any_of(
-        ranges, [&](const auto& each) { return !LeaveOutTaken(then, each.first.partition, each.second).empty(); });
-  }
-
-  // Does not look at --from-time and --to-time.
-  bool Lacks(const TopicAtMoment& since, const TopicAtMoment& then) const {
-    return LacksSomeOf(RangesOf(since, then), then);
-  }
-
-  // Returns false if --from-time and --to-time choose none of the span's records that the target lacks.
-  absl::StatusOr<bool> IsInTime(Span span) {
-    if (flags_.from_time.empty() && flags_.to_time.empty()) return true;
-    SLIP_ASSIGN_OR_RETURN(const PartitionRanges ranges, RangesInTime(span));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.moment));
-    return LacksSomeOf(ranges, *then);
+    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.moment));
+    SLIP_ASSIGN_OR_RETURN(const LastAccident accident,
+                          FindLastAccident(request_, *lacking, {*span.first, span.since, span.moment}));
+    span.since = accident.since;
+    span.are_older_expired = accident.older_kept == 0;
+    if (accident.older_kept == 0 || flags_.takes_last_deletion) return absl::OkStatus();
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, request_.At(span.since));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "topic ", request_.topic, " lacks up to ",
+        Counted(CountOffsetsOf(RecordsSince(*lacking, *since)), "record", "records"), " of its last deletion, and ",
+        accident.older_kept, " of earlier ones that its retention would have kept. Add ", accident.flag_for_all,
+        " for all of them, or --last-deletion"));
   }
 
   // Leaves out the partitions for which an earlier run of this command has decided.
-  absl::StatusOr<PartitionRanges> RangesInTime(Span span) {
-    if (ranges_in_time_.contains(span)) return ranges_in_time_.at(span);
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, moments_.At(topic_, span.since));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.moment));
-    if (since == nullptr || then == nullptr) return absl::DataLossError("the catalog has lost a topic of a moment");
-    PartitionRanges ranges = RangesOf(*since, *then);
-    std::erase_if(ranges, [&](const auto& each) {
-      return earlier_.own_notes.contains({in_use_.name, each.first.partition});
-    });
+  absl::StatusOr<Found> Take(AppendSpan span) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, request_.At(span.since));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(span.moment));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.moment));
+    Found found{span, RecordsSince(*lacking, *since)};
+    std::erase_if(found.records, [&](const auto& each) { return choice_.notes.contains(AtTarget(each.first)); });
+    if (flags_.from_time.empty() && flags_.to_time.empty()) return found;
+    PartitionRanges ranges, kept;
+    for (const auto& [name, bounds] : BoundsOfRecords(found.records)) {
+      if (const std::optional<OffsetRange> noted = FindNotedTimes(name, *then))
+        kept[name] = *noted;
+      else
+        ranges[name] = bounds;
+    }
     if (!ranges.empty()) {
-      SLIP_ASSIGN_OR_RETURN(ranges,
-                            LimitByTimeFlags(backup_, backup_.history.moments[span.moment], std::move(ranges), flags_));
+      SLIP_ASSIGN_OR_RETURN(
+          ranges, LimitByTimeFlags(request_.backup, request_.SummaryOf(span.moment), std::move(ranges), flags_));
     }
-    ranges_in_time_[span] = ranges;
-    return ranges;
+    ranges.merge(kept);
+    for (const auto& [name, range] : ranges) found.records[name] = found.records[name].Within(range);
+    return found;
   }
 
-  absl::Status TakeSpan(Span span) {
-    SLIP_ASSIGN_OR_RETURN(const PartitionRanges ranges, RangesInTime(span));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments_.At(topic_, span.moment));
-    const MomentSummary& moment = backup_.history.moments[span.moment];
-    bool has_records = earlier_.noted != nullptr;
-    for (const auto& [name, range] : ranges) {
-      const TopicPartition to{in_use_.name, name.partition};
-      const std::vector<OffsetRange> left = LeaveOutTaken(*then, name.partition, range);
-      if (left.size() > 1)
-        return absl::FailedPreconditionError(
-            absl::StrCat(to.ToString(), " has got offsets ", left[0].to.value, " to ", left[1].from.value - 1,
-                         " before; append those before and after them with two ranges"));
-      has_records |= !left.empty();
-      RestoreNote& note = choice_.notes[to];
-      note.point = backup_.NameOfPoint(moment);
-      note.source_topic = topic_;
-      note.target_topic_id = in_use_.id;
-      note.range_flags = words_;
-      note.range = left.empty() ? OffsetRange{range.to, range.to} : left.front();
-      note.append =
-          AppendNote{.life = LifeOf(*then), .since = backup_.NameOfPoint(backup_.history.moments[span.since])};
-      if (target_.appends().contains(to)) note.append->earlier = target_.appends().at(to).AppendedRanges();
-    }
-    if (!has_records) return absl::OkStatus();
-    choice_.moment = &moment;
-    choice_.since = &backup_.history.moments[span.since];
-    choice_.is_same_topic = IsSameTopic(then);
+  // A time such as "2h ago" keeps its meaning for a repeated command, until the topic deletes more of that life.
+  std::optional<OffsetRange> FindNotedTimes(const TopicPartition& name, const TopicAtMoment& then) const {
+    const auto own = earlier_.own_notes.find(AtTarget(name));
+    if (own == earlier_.own_notes.end() || own->second.append->life != request_.LifeOf(then)) return std::nullopt;
+    if (request_.IsSameTopic(&then) && own->second.append->log_start != LogStartInUse(name)) return std::nullopt;
+    return own->second.range;
+  }
+
+  TopicPartition AtTarget(const TopicPartition& name) const { return {request_.in_use.name, name.partition}; }
+  Offset LogStartInUse(const TopicPartition& name) const {
+    const auto found = request_.in_use.partitions.find(name.partition);
+    return found == request_.in_use.partitions.end() ? Offset{0} : found->second.start;
+  }
+
+  absl::Status Note(const Found& found) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(found.span.moment));
+    choice_.moment = &request_.SummaryOf(found.span.moment);
+    choice_.since = &request_.SummaryOf(found.span.since);
+    choice_.is_same_topic = request_.IsSameTopic(then);
     choice_.described = then->described;
-    if (span.since < backup_.history.marked)
-      choice_.remarks.emplace_back("the moment is marked for deletion; to keep it, prune with a longer --keep first");
-    return RemarkOnOthers(span, *then);
-  }
-
-  absl::Status RemarkOnOthers(Span span, const TopicAtMoment& then) {
-    if (choice_.is_same_topic) {
-      int64_t later = 0;
-      for (const auto& [number, log] : in_use_.partitions)
-        if (IsChosen(number) && then.marks.contains(number))
-          later += std::max<int64_t>(log.start - then.marks.at(number).end, 0);
-      if (later > 0 && earlier_.noted == nullptr && !flags_.to_offset && flags_.to_time.empty())
-        choice_.remarks.push_back(absl::StrCat("topic ", topic_, " has also deleted ", later,
-                                               " later offsets, which this moment does not have"));
-      return absl::OkStatus();
+    for (const auto& [name, records] : found.records) {
+      const TopicPartition to = AtTarget(name);
+      const Offset end = lacking_.EndOf(*then, name.partition);
+      RestoreNote& note = choice_.notes[to];
+      note.point = request_.backup.NameOfPoint(*choice_.moment);
+      note.source_topic = request_.topic;
+      note.target_topic_id = request_.in_use.id;
+      note.range_flags = request_.Words();
+      note.range = records.empty() ? OffsetRange{end, end} : records.bounds();
+      note.append = AppendNote{.life = request_.LifeOf(*then),
+                               .since = request_.backup.NameOfPoint(*choice_.since),
+                               .chosen = records,
+                               .log_start = LogStartInUse(name)};
+      if (request_.target.appends().contains(to)) note.append->earlier = request_.target.appends().at(to).AllAppends();
     }
-    if (!flags_.at.empty()) return absl::OkStatus();
-    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before, moments_.FindBeforeLife(topic_, span.moment));
-    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> earlier, moments_.FindLastWith(topic_, before ? *before + 1 : 0));
-    if (!earlier) return absl::OkStatus();
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const other, moments_.At(topic_, *earlier));
-    if (other->described.id != then.described.id && Lacks(*other, *other))
-      choice_.remarks.push_back(absl::StrCat("an even earlier topic ", topic_, " is last in ", AtFlagOf(*earlier)));
+    SLIP_ASSIGN_OR_RETURN(choice_.remarks, RemarkOnAppend(request_, earlier_, lacking_, found.span));
     return absl::OkStatus();
   }
 
-  const OpenedBackup& backup_;
-  TopicMoments& moments_;
-  const RestoreTarget& target_;
-  const std::string& topic_;
-  const TopicInUse& in_use_;
+  std::string ExplainNothing() const {
+    const std::string words = request_.Words();
+    return absl::StrCat("topic ", request_.in_use.name, " lacks no record ",
+                        words.empty() ? "of this backup" : "that " + words + " chooses",
+                        ", except those that were restored or appended before",
+                        lacking_.has_deleted_copies() && !words.empty()
+                            ? ". If it has deleted those again, --append without --at and range finds them"
+                            : "");
+  }
+
+  const AppendRequest& request_;
+  const EarlierWrites& earlier_;
   const RestoreFlags& flags_;
-  const std::string words_;  // --at and the range
-  EarlierWrites earlier_;
-  std::map<Span, PartitionRanges> ranges_in_time_;  // finding a time downloads records
+  const bool has_range_;
+  LackingRecords lacking_;
   AppendChoice choice_;
 };
 
 }  // namespace
 
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendSides& sides, const std::string& topic, const TopicInUse& in_use,
-                                          const RestoreFlags& flags) {
-  return WithBackupExitCode(AppendChooser(sides, topic, in_use, flags).Choose(), ExitCode::kCannotStart);
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request) {
+  SLIP_ASSIGN_OR_RETURN(const EarlierWrites earlier,
+                        WithBackupExitCode(ReadEarlierWrites(request), ExitCode::kCannotStart));
+  return WithBackupExitCode(AppendChooser(request, earlier).Choose(), ExitCode::kCannotStart);
 }
 
 }  // namespace slipstream

@@ -6,10 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/topic_moments.h"
-#include "mirror/restore/topic_in_use.h"
-#include "tool/backup/opened_backup.h"
-#include "tool/backup/restore_command.h"
+#include "tool/backup/append_request.h"
 
 namespace slipstream {
 
@@ -19,17 +16,10 @@ struct AppendChoice {
   bool is_same_topic = false;
   DescribedTopic described;
   RestoreTarget::Notes notes;        // those of earlier runs, and new ones, which have no producer and no count yet
-  std::vector<std::string> remarks;  // what the target lacks besides, or why there is nothing to append
+  std::vector<std::string> remarks;  // what the target lacks besides. The last one says why there is nothing to append
 };
 
-struct AppendSides {
-  const OpenedBackup& backup;
-  TopicMoments& moments;
-  const RestoreTarget& target;  // has read its appends
-};
-
-// `topic`: its name in the backup. An earlier run with the same --at and range has decided for all later ones.
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendSides& sides, const std::string& topic, const TopicInUse& in_use,
-                                          const RestoreFlags& flags);
+// An unfinished run with the same flags has decided. After a finished one, only records that were lost since are new.
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request);
 
 }  // namespace slipstream

@@ -50,7 +50,7 @@ std::vector<ListedMoment> ListMoments(const BackupHistory& history, const Backup
 // Returns what a line says after the times.
 std::string DescribeListed(const ListedMoment& moment) {
   const MomentSummary& summary = *moment.summary;
-  std::string text = absl::StrCat(summary.partitions, " partitions");
+  std::string text = PartitionsAtTerminal(summary.partitions);
   if (summary.partitions_lacking > 0) absl::StrAppend(&text, ", ", summary.partitions_lacking, " with missing records");
   if (moment.is_damaged) text += "; damaged";
   if (moment.is_in_future) text += "; out of order: the time is in the future";

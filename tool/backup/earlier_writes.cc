@@ -2,50 +2,41 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "log/status.h"
-#include "settings/printable.h"
 
 namespace slipstream {
 namespace {
 
 class EarlierWritesReader {
  public:
-  EarlierWritesReader(const AppendSides& sides, const AppendRequest& request)
-      : backup_(sides.backup),
-        moments_(sides.moments),
-        target_(sides.target),
-        topic_(request.topic),
-        in_use_(request.in_use),
-        partitions_(request.partitions),
-        words_(request.words) {}
+  explicit EarlierWritesReader(const AppendRequest& request)
+      : request_(request), backup_(request.backup), name_(request.in_use.name), words_(request.Words()) {}
 
   absl::StatusOr<EarlierWrites> Read() {
     SLIP_RETURN_IF_ERROR(ReadEarlierAppends());
-    SLIP_RETURN_IF_ERROR(ReadEarlierRestores());
+    for (const auto& [to, note] : request_.target.notes())
+      if (IsChosen(to)) SLIP_RETURN_IF_ERROR(ReadEarlierRestore(to.partition, note));
     return std::move(writes_);
   }
 
  private:
-  bool IsChosen(int32_t partition) const {
-    return partitions_.empty() || std::ranges::count(partitions_, partition) > 0;
+  bool IsChosen(const TopicPartition& to) const {
+    return to.topic == name_ && request_.in_use.partitions.contains(to.partition) && request_.IsChosen(to.partition);
   }
 
   absl::Status ReadEarlierAppends() {
-    for (const auto& [number, log] : in_use_.partitions) {
-      const auto found = target_.appends().find({in_use_.name, number});
-      if (!IsChosen(number) || found == target_.appends().end()) continue;
-      const RestoreNote& note = found->second;
-      writes_.taken[number] = note.AppendedRanges();
+    for (const auto& [to, note] : request_.target.appends()) {
+      if (!IsChosen(to)) continue;
+      for (NotedWrite& write : note.AllAppends()) writes_.all.push_back({to.partition, std::move(write)});
       if (note.step == RestoreStep::kWriting || (writes_.noted == nullptr && IsOfThisCommand(note)))
         writes_.noted = &note;
     }
-    for (const auto& [number, ranges] : writes_.taken) {
-      const RestoreNote& note = target_.appends().at({in_use_.name, number});
+    for (const auto& [to, note] : request_.target.appends()) {
+      if (!IsChosen(to)) continue;
       if (IsOfThisCommand(note) && writes_.noted->point == note.point)
-        writes_.own_notes[{in_use_.name, number}] = note;
+        writes_.own_notes[to] = note;
       else if (note.step == RestoreStep::kWriting)
         return RefuseUnfinished(note);
     }
@@ -53,77 +44,71 @@ class EarlierWritesReader {
   }
 
   bool IsOfThisCommand(const RestoreNote& note) const {
-    return note.source_topic == topic_ && note.range_flags == words_ && backup_.FindPoint(note.point) != nullptr;
+    return note.source_topic == request_.topic && note.range_flags == words_ &&
+           backup_.FindPoint(note.point) != nullptr;
   }
 
   absl::Status RefuseUnfinished(const RestoreNote& note) const {
     return absl::FailedPreconditionError(absl::StrCat(
-        "topic ", in_use_.name, " has an unfinished append",
+        "topic ", name_, " has an unfinished append",
         backup_.FindPoint(note.point) == nullptr
             ? " from a moment that this backup lacks; finish it with its own backup, if that still has the moment"
             : absl::StrCat("; finish it first, from topic ", note.source_topic, " and with ",
                            note.range_flags.empty() ? "no --at and no range" : note.range_flags)));
   }
 
-  absl::Status ReadEarlierRestores() {
-    for (const auto& [number, log] : in_use_.partitions) {
-      const auto found = target_.notes().find({in_use_.name, number});
-      if (!IsChosen(number) || found == target_.notes().end()) continue;
-      const RestoreNote& note = found->second;
-      if (note.step == RestoreStep::kWriting)
-        return absl::FailedPreconditionError(
-            absl::StrCat("topic ", in_use_.name,
-                         " has an unfinished restore, whose records an append would duplicate; finish it "
-                         "without --append, or restore under another name"));
-      if (note.source_topic != topic_) continue;
-      const MomentSummary* const point = backup_.FindPoint(note.point);
-      writes_.has_unknown_restore |= point == nullptr;
-      if (point == nullptr) continue;
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then,
-                            moments_.At(topic_, static_cast<size_t>(point - backup_.history.moments.data())));
-      if (then == nullptr || !then->marks.contains(number)) continue;
-      const PartitionMark& mark = then->marks.at(number);
-      writes_.taken[number].push_back(
-          {NameOfLife(backup_, topic_, *then), note.range.value_or(OffsetRange{mark.start, mark.end})});
-      SLIP_RETURN_IF_ERROR(CheckNotRestoredSince(number, writes_.taken[number].back()));
-    }
+  absl::Status ReadEarlierRestore(int32_t partition, const RestoreNote& note) {
+    if (note.step == RestoreStep::kWriting)
+      return absl::FailedPreconditionError(
+          absl::StrCat("topic ", name_,
+                       " has an unfinished restore, whose records an append would duplicate. Restore under another "
+                       "name with --topic-prefix; only if no producer has written since, you can finish it without "
+                       "--append"));
+    if (note.source_topic != request_.topic) return absl::OkStatus();
+    const MomentSummary* const point = backup_.FindPoint(note.point);
+    writes_.has_unknown_restore |= point == nullptr;
+    if (point == nullptr) return absl::OkStatus();
+    const size_t moment = request_.IndexOf(point);
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.moments.At(request_.topic, moment));
+    if (then == nullptr || !then->marks.contains(partition)) return absl::OkStatus();
+    const PartitionMark& mark = then->marks.at(partition);
+    NotedWrite restored{.life = request_.LifeOf(*then),
+                        .records = RecordSet(note.range.value_or(OffsetRange{mark.start, mark.end})),
+                        .at_target = {note.first, note.next.target},
+                        .count = note.next.target - note.first,
+                        .has_unknown_hole = note.has_hole};
+    SLIP_RETURN_IF_ERROR(CheckNotRestoredSince(partition, restored));
+    if (!restored.records.empty()) writes_.all.push_back({partition, std::move(restored), moment});
     return absl::OkStatus();
   }
 
   // An append that has stopped before its first batch leaves an empty partition, which a restore accepts.
-  absl::Status CheckNotRestoredSince(int32_t partition, const RangeOfLife& restored) const {
-    const auto found = writes_.own_notes.find({in_use_.name, partition});
+  absl::Status CheckNotRestoredSince(int32_t partition, const NotedWrite& restored) const {
+    const auto found = writes_.own_notes.find({name_, partition});
     if (found == writes_.own_notes.end()) return absl::OkStatus();
-    const RestoreNote& note = found->second;
-    if (note.step != RestoreStep::kWriting || note.append->life != restored.life ||
-        std::max(note.range->from, restored.offsets.from) >= std::min(note.range->to, restored.offsets.to))
+    const AppendNote& append = *found->second.append;
+    // It has chosen with the restore in mind, unless its checkpoint lies before the restored records.
+    if (found->second.step != RestoreStep::kWriting || append.life != restored.life ||
+        append.checkpoint >= restored.at_target.to || append.chosen.Without(restored.records) == append.chosen)
       return absl::OkStatus();
     return absl::FailedPreconditionError(
-        absl::StrCat("topic ", in_use_.name,
+        absl::StrCat("topic ", name_,
                      " has an unfinished append of records that were restored since; delete the topic's offsets in "
                      "group ",
                      kAppendNotesGroup));
   }
 
+  const AppendRequest& request_;
   const OpenedBackup& backup_;
-  TopicMoments& moments_;
-  const RestoreTarget& target_;
-  const std::string& topic_;
-  const TopicInUse& in_use_;
-  const std::vector<int32_t>& partitions_;
-  const std::string& words_;
+  const std::string& name_;  // at the target
+  const std::string words_;
   EarlierWrites writes_;
 };
 
 }  // namespace
 
-absl::StatusOr<EarlierWrites> ReadEarlierWrites(const AppendSides& sides, const AppendRequest& request) {
-  return EarlierWritesReader(sides, request).Read();
-}
-
-std::string NameOfLife(const OpenedBackup& backup, const std::string& topic, const TopicAtMoment& then) {
-  return then.described.id.IsZero() ? absl::StrCat(Printable(backup.catalog.head().header.cluster_id), "/", topic)
-                                    : then.described.id.ToString();
+absl::StatusOr<EarlierWrites> ReadEarlierWrites(const AppendRequest& request) {
+  return EarlierWritesReader(request).Read();
 }
 
 }  // namespace slipstream

@@ -13,7 +13,8 @@ namespace {
 
 // "3 objects, 1.5 MB, and 2 of 10 moments: A to B"
 std::string DescribePrunedPart(const PrunedPart& part, size_t all) {
-  std::string text = absl::StrCat(part.objects, " objects, ", HumanBytes(static_cast<double>(part.bytes)));
+  std::string text = absl::StrCat(CountedAtTerminal(part.objects, "object", "objects"), ", ",
+                                  HumanBytes(static_cast<double>(part.bytes)));
   if (part.moments > 0)
     absl::StrAppend(&text, ", and ", part.moments, " of ", all, " moments: ", FormatMomentTime(part.first));
   if (part.moments > 1) absl::StrAppend(&text, " to ", FormatMomentTime(part.last));

@@ -23,6 +23,7 @@
 #include "settings/time/point_in_time.h"
 #include "tool/backup/append_choice.h"
 #include "tool/backup/restore_end.h"
+#include "tool/backup/restore_ranges.h"
 #include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -53,9 +54,20 @@ AppendedRecords AppendedRecordsOf(const RecordSurvey& survey) {
           std::max<int64_t>(survey.newest.value - now, 0)};
 }
 
+// Notes exactly what the append will write, so that a later one finds the rest.
+void NoteSurvey(const TopicPartition& from, const RecordSurvey& survey, AppendNote& note) {
+  note.records = AppendedRecordsOf(survey);
+  note.chosen = survey.WithoutUnended(note.chosen);
+  for (const OffsetRange& lost : survey.lost) note.chosen = note.chosen.Without(RecordSet(lost));
+  if (!survey.lost.empty())
+    PrintTrouble(
+        absl::StrCat(from.ToString(), ": once the backup is repaired, the same command appends the lost offsets"));
+  else if (!survey.unended.empty())
+    PrintTrouble(DescribeUnendedTransaction(from, survey.unended.front().offsets.from));
+}
+
 // A topic that was created again has the default limit. The batches of a resumed append were checked by its first run.
-absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice,
-                             const std::map<TopicPartition, RecordSurvey>& surveys) {
+absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice, const RecordSurveys& surveys) {
   int64_t largest = 0, limit = 0;
   for (const auto& [to, note] : choice.notes)
     if (IsNewAppend(note)) largest = std::max(largest, surveys.at({note.source_topic, to.partition}).batch_bytes_max);
@@ -153,7 +165,7 @@ class ClusterAppendRun {
         return CannotStart(absl::NotFoundError(absl::StrCat(
             "the target has no topic ", to, "; restore it without --append, or leave it out with --exclude")));
       SLIP_ASSIGN_OR_RETURN(AppendChoice choice,
-                            ChooseAppend({backup_, moments, target_}, from, in_use_.at(to), flags_));
+                            ChooseAppend({backup_, moments, target_, from, in_use_.at(to), flags_}));
       remarks.insert(remarks.end(), choice.remarks.begin(), choice.remarks.end());
       if (choice.moment == nullptr) continue;
       if (HasWorkLeft(choice)) SLIP_RETURN_IF_ERROR(CannotStart(CheckTopic(in_use_.at(to), from, choice.described)));
@@ -206,12 +218,13 @@ class ClusterAppendRun {
   }
 
   absl::Status Plan(AppendOfMoment& append) {
-    PartitionRanges ranges, uncounted;
+    PartitionRanges ranges;
+    RecordSets uncounted;
     for (const auto& [name, choice] : append.topics) {
       for (const auto& [to, note] : choice.notes) {
         const TopicPartition from{note.source_topic, to.partition};
         ranges[from] = *note.range;
-        if (IsNewAppend(note)) uncounted[from] = *note.range;
+        if (IsNewAppend(note)) uncounted[from] = note.append->chosen;
       }
     }
     const bool resumes = uncounted.size() < ranges.size();
@@ -220,7 +233,7 @@ class ClusterAppendRun {
         PlannedRestore::OfRanges(backup_, flags_, *append.topics.begin()->second.moment, std::move(ranges), resumes));
     const RestorePlan& plan = append.planned->plan;
     SLIP_ASSIGN_OR_RETURN(append.ledger, WithBackupExitCode(ReadLedger(*backup_.store, plan), ExitCode::kCannotStart));
-    const auto surveys = SurveyRanges(*backup_.store, plan, append.ledger, uncounted);
+    const auto surveys = SurveyRecords(*backup_.store, plan, append.ledger, uncounted);
     if (absl::IsDataLoss(surveys.status()))
       return WithExitCode(
           absl::DataLossError(absl::StrCat(surveys.status().message(), "; --accept-gaps appends the whole records")),
@@ -228,7 +241,8 @@ class ClusterAppendRun {
     if (!surveys.ok()) return WithBackupExitCode(surveys.status(), ExitCode::kCannotStart);
     for (auto& [name, choice] : append.topics) {
       for (auto& [to, note] : choice.notes)
-        if (IsNewAppend(note)) note.append->records = AppendedRecordsOf(surveys->at({note.source_topic, to.partition}));
+        if (const TopicPartition from{note.source_topic, to.partition}; IsNewAppend(note))
+          NoteSurvey(from, surveys->at(from), *note.append);
       PrintChoice(name, choice);
       SLIP_RETURN_IF_ERROR(CheckRecords(in_use_.at(name), choice));
       SLIP_RETURN_IF_ERROR(CannotStart(CheckBatchesFit(in_use_.at(name), choice, *surveys)));
@@ -272,16 +286,18 @@ class ClusterAppendRun {
   asio::awaitable<absl::Status> Append(const AppendOfMoment& of_moment) {
     const PlannedRestore& planned = *of_moment.planned;
     RestoreTarget::Notes notes;
+    RecordSets chosen;
     uint64_t bytes = 0, kept_bytes = 0;
     for (const auto& [name, choice] : of_moment.topics) notes.insert(choice.notes.begin(), choice.notes.end());
     for (const auto& [to, note] : notes) {
+      chosen[{note.source_topic, to.partition}] = note.append->chosen;
       const AppendedRecords& all = note.append->records;
       bytes += static_cast<uint64_t>(all.bytes);
       if (!IsNewAppend(note) && all.count > 0)
         kept_bytes += static_cast<uint64_t>(all.bytes / all.count * note.next.target.value);
     }
     RestorePointSource whole(*backup_.store, planned.plan, of_moment.ledger, download_bytes_);
-    RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate);
+    RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate, std::move(chosen));
     ClusterAppend append(io_, config_, target_, notes, source);
     RestoreProgress progress(flags_, bytes);
     const std::function<void()> on_progress = [&] {

@@ -113,6 +113,13 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       ->excludes(acls)
       ->excludes(applies_retention);
   AddRangeFlags(command, flags, target);
+  CLI::Option* const last_deletion =
+      command
+          .add_flag("--last-deletion", flags.takes_last_deletion,
+                    "append only what the topic has lost last, though it lacks older records too")
+          ->needs(command.get_option("--append"));
+  for (const char* flag : {"--at", "--from-time", "--to-time", "--from-offset", "--to-offset"})
+    last_deletion->excludes(command.get_option(flag));
   int64_t unlimited = kUnlimitedRate;
   AddSettingFlags(command, RestoreRateProperties(unlimited), flags.throttle);
   MirrorLimits defaults;

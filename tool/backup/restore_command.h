@@ -25,6 +25,7 @@ struct RestoreFlags {
   std::string target, target_config, topic_prefix;
   std::vector<std::string> renames, properties;
   bool no_groups = false, acls = false, applies_retention = false, appends = false;
+  bool takes_last_deletion = false;
   std::string from_time, to_time;
   std::optional<int64_t> from_offset, to_offset;
   GivenFlags limits;  // see RestoreLimitProperties

@@ -14,6 +14,7 @@
 #include "settings/time/point_in_time.h"
 #include "tool/common_flags.h"
 #include "tool/flag_checks.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {
@@ -43,11 +44,9 @@ absl::StatusOr<PartitionRanges> SkipMomentsBefore(Timestamp time, const OpenedBa
   return ranges;
 }
 
-absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindTimeInRanges(const std::string& text,
-                                                                       const OpenedBackup& backup,
+absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindTimeInRanges(Timestamp time, const OpenedBackup& backup,
                                                                        const MomentSummary& summary,
                                                                        const PartitionRanges& ranges) {
-  SLIP_ASSIGN_OR_RETURN(const Timestamp time, ParseRangeTime(text));
   SLIP_ASSIGN_OR_RETURN(const PartitionRanges searched,
                         WithBackupExitCode(SkipMomentsBefore(time, backup, summary, ranges), ExitCode::kCannotStart));
   SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, summary, searched));
@@ -103,15 +102,30 @@ OffsetRange LimitByOffsetFlags(OffsetRange range, const RestoreFlags& flags) {
 }
 
 // Missing offsets next to a time may have had records of the range, so the range includes them.
+absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const MomentSummary& summary,
+                                              PartitionRanges ranges, Timestamp time) {
+  SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(time, backup, summary, ranges));
+  for (auto& [name, range] : ranges) range.from = std::clamp(places.at(name).after_earlier, range.from, range.to);
+  return ranges;
+}
+
 absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const MomentSummary& summary,
                                                  PartitionRanges ranges, const RestoreFlags& flags) {
   if (!flags.from_time.empty()) {
-    SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(flags.from_time, backup, summary, ranges));
-    for (auto& [name, range] : ranges) range.from = std::clamp(places.at(name).after_earlier, range.from, range.to);
+    SLIP_ASSIGN_OR_RETURN(const Timestamp from, ParseRangeTime(flags.from_time));
+    SLIP_ASSIGN_OR_RETURN(ranges, LimitFromTime(backup, summary, std::move(ranges), from));
   }
-  if (!flags.to_time.empty()) {
-    SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(flags.to_time, backup, summary, ranges));
-    for (auto& [name, range] : ranges) range.to = std::clamp(places.at(name).found, range.from, range.to);
+  if (flags.to_time.empty()) return ranges;
+  SLIP_ASSIGN_OR_RETURN(const Timestamp to, ParseRangeTime(flags.to_time));
+  SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(to, backup, summary, ranges));
+  for (auto& [name, range] : ranges) {
+    const PlaceOfTime& place = places.at(name);
+    const Offset last_earlier = std::min(place.last_earlier, range.to + -1);
+    range.to = std::clamp(place.found, range.from, range.to);
+    if (last_earlier > place.found)
+      PrintTrouble(absl::StrCat(name.ToString(), ": --to-time ends before offset ", range.to.value,
+                                ", but later records have earlier timestamps; --to-offset ", last_earlier.value + 1,
+                                " would include those next to it"));
   }
   return ranges;
 }
@@ -136,6 +150,12 @@ absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const MomentS
   // A mark does not list the gaps below its start, so a hole there is no sign of a lost entry.
   for (const TopicPartition& name : lowered) plan.partitions.at(name).lacks_ranges = false;
   return plan;
+}
+
+std::string DescribeUnendedTransaction(const TopicPartition& partition, Offset first) {
+  return absl::StrCat(partition.ToString(), ": a transaction from offset ", first.value,
+                      " on is left out, since it has no end in this moment. If a later moment has its commit, --append "
+                      "without --at writes it");
 }
 
 }  // namespace slipstream

@@ -23,10 +23,15 @@ OffsetRange LimitByOffsetFlags(OffsetRange range, const RestoreFlags& flags);
 // Downloads the records around each time.
 absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const MomentSummary& summary,
                                                  PartitionRanges ranges, const RestoreFlags& flags);
+absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const MomentSummary& summary,
+                                              PartitionRanges ranges, Timestamp time);
 
 // Plans these partitions from the starts of their ranges, which may lie below those of the moment. The plan has the
 // records after a range too, because they decide how its transactions end.
 absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const MomentSummary& summary,
                                        const PartitionRanges& ranges);
+
+// Returns the warning of a write that leaves out an UnendedTransaction.
+std::string DescribeUnendedTransaction(const TopicPartition& partition, Offset first);
 
 }  // namespace slipstream

@@ -218,6 +218,9 @@ class ClusterRestoreRun {
     };
     const absl::Status written = co_await restore.Run(on_progress);
     SLIP_CO_RETURN_IF_ERROR(absl::IsAlreadyExists(written) ? CannotStart(written) : written);
+    for (const auto& [name, first] : whole.FirstUnended())
+      if (!planned.ranges.contains(name) || first < planned.ranges.at(name).to)
+        PrintTrouble(DescribeUnendedTransaction(name, first));
     absl::Status result = FailureOf(restore.Totals());
     bool is_disproved = false;
     if (result.ok()) {

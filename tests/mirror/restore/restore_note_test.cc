@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <bitset>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -15,34 +14,40 @@ TEST(RestoreNote, OnlyANoteWithoutRangeHasTheFirstFormat) {
   EXPECT_NE(PrintRestoreNote(note, SIZE_MAX).find(R"("restore":1)"), std::string::npos);
   note.range = OffsetRange{Offset{3}, Offset{9}};
   note.range_flags = "--to-offset 9";
-  note.append =
-      AppendNote{"life", "point", {6, 600, 70, 1}, Offset{40}, Offset{55}, {{"other", {Offset{0}, Offset{2}}}}};
+  note.next.target = Offset{5};
+  const RecordSet transaction(OffsetRange{Offset{4}, Offset{6}}, 7);
+  const RecordSet chosen = RecordSet(*note.range).Without(transaction);
+  const NotedWrite earlier{"other", transaction, {Offset{0}, Offset{2}}, 2, true};
+  note.append = AppendNote{"life", "point", {5, 500, 70, 1}, Offset{40}, Offset{55}, {earlier}, chosen, Offset{1}};
   const std::string text = PrintRestoreNote(note, SIZE_MAX);
   EXPECT_NE(text.find(R"("restore":2)"), std::string::npos);
   const std::optional<RestoreNote> parsed = ParseRestoreNote(text);
   ASSERT_TRUE(parsed && parsed->append);
   EXPECT_EQ(PrintRestoreNote(*parsed, SIZE_MAX), text);
-  EXPECT_EQ(parsed->AppendedRanges(), (std::vector<RangeOfLife>{{"life", *note.range}, note.append->earlier.front()}));
+  EXPECT_EQ(parsed->AllAppends(), (std::vector<NotedWrite>{earlier, {"life", chosen, {Offset{40}, Offset{55}}, 5}}));
 }
 
-TEST(RestoreNote, NoOffsetOfTwoAppendsIsWantedAgain) {
-  constexpr int64_t kEnd = 6;
-  std::vector<OffsetRange> all;
-  for (int64_t from = 0; from <= kEnd; ++from)
-    for (int64_t to = from; to <= kEnd; ++to) all.push_back({Offset{from}, Offset{to}});
-  const auto bits = [](OffsetRange range) {
-    return std::bitset<kEnd>((1U << range.to.value) - (1U << range.from.value));
+TEST(RestoreNote, NoRecordOfTwoWritesIsWantedAgain) {
+  constexpr int64_t kEnd = 4;
+  std::vector<RecordSet> all;
+  for (int64_t from = 0; from < kEnd; ++from) {
+    for (int64_t to = from; to <= kEnd; ++to) {
+      const OffsetRange offsets{Offset{from}, Offset{to}};
+      all.insert(all.end(), {RecordSet(offsets), RecordSet(offsets, 1), RecordSet(offsets, 2)});
+    }
+  }
+  const auto bits = [](const RecordSet& records) {
+    uint32_t set = 0;
+    for (int64_t producer = 0; producer < 3; ++producer)
+      for (const OffsetRange& part : records.PartsOf({Offset{0}, Offset{kEnd}}, producer))
+        set |= ((1U << part.to.value) - (1U << part.from.value)) << (producer * kEnd);
+    return set;
   };
-  RestoreNote note;
-  note.append = AppendNote{.life = "life"};
-  for (const OffsetRange& first : all) {
-    for (const OffsetRange& second : all) {
-      note.append->earlier = {{"other", {Offset{0}, Offset{kEnd}}}, {"life", first}};
-      note.range = second;
-      for (const OffsetRange& wanted : all) {
-        std::bitset<kEnd> left;
-        for (const OffsetRange& range : LeaveOutRanges({"life", wanted}, note.AppendedRanges())) left ^= bits(range);
-        ASSERT_EQ(left, bits(wanted) & ~bits(first) & ~bits(second));
+  for (const RecordSet& wanted : all) {
+    for (const RecordSet& first : all) {
+      for (const RecordSet& second : all) {
+        ASSERT_EQ(bits(wanted.Without(first).Without(second)), bits(wanted) & ~bits(first) & ~bits(second));
+        ASSERT_EQ(bits(wanted.Without(first.Without(second))), bits(wanted) & ~(bits(first) & ~bits(second)));
       }
     }
   }

@@ -1,0 +1,117 @@
+"""Which records `restore --append` chooses, after several accidents and earlier writes."""
+
+import itertools
+import re
+import shlex
+import time
+
+from test_append import HOUR_MS, AppendTestCase, old
+from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+
+# isort: split
+from program_runs import EXIT_CANNOT_START, EXIT_DONE
+
+DELETE = "delete"
+# What happens between four restore points: nothing, a deletion of the topic, or (partition, new log start offset).
+ACCIDENTS = {"deleted": (None, None, DELETE), "neighbours": (None, (0, 15), (1, 5)), "apart": ((0, 7), None, (0, 15)),
+             "cut-and-deleted": ((0, 7), None, None, DELETE)}
+EARLIER = ("none", "part", "lost", "lost-after-backup")
+FLAGS = {"plain": (), "last": ("--last-deletion",), "range": ("--from-offset", 0)}
+ADVICE = re.compile(r"(?:Add|give|is last in) ((?:--at '[^']*' ?|--from-time '[^']*'|--from-offset 0)+)")
+
+
+class ChoiceTest(AppendTestCase):
+    def run_append(self, topic, *flags):
+        run = self.start("restore", self.backup, "--target", self.cluster.proxy.address, "--topic", topic, "--append", *flags)
+        self.assertIn(run.wait(), (EXIT_DONE, EXIT_CANNOT_START), str(run))
+        return run
+
+    def all_values(self, topic):
+        return self.values(0, topic) + self.values(1, topic)
+
+    def cause(self, topic, event):
+        if event == DELETE:
+            self.cluster.delete(topic)
+            self.cluster.create(topic, 2)
+        elif event:
+            self.cluster.delete_records(topic, *event)
+
+    def test_the_command_and_its_advice_bring_each_record_once(self):
+        cases = {"_".join(case): case for case in itertools.product(ACCIDENTS, EARLIER, FLAGS)}
+        for topic in cases:
+            self.cluster.create(topic, 2)
+            self.write(range(20), 0, topic)
+            self.write(range(20, 30), 1, topic)
+        self.back_up()
+        for events in itertools.zip_longest(*ACCIDENTS.values()):
+            for topic, (accident, _, _) in cases.items():
+                self.cause(topic, events[list(ACCIDENTS).index(accident)])
+            self.back_up()
+        self.assertEqual(self.run_append(".*_lost-after-backup_.*", "--from-offset", 0).wait(), EXIT_DONE)
+        self.back_up()
+        self.assertEqual(self.run_append(".*_lost_.*", "--from-offset", 0).wait(), EXIT_DONE)
+        self.assertEqual(self.run_append(".*_part_.*", "--from-offset", 2, "--to-offset", 4).wait(), EXIT_DONE)
+        for topic, (accident, earlier, flags) in cases.items():
+            with self.subTest(topic):
+                for partition in (0, 1) if earlier.startswith("lost") else ():
+                    self.cluster.delete_records(topic, partition, self.cluster.offset(topic, partition))
+                run = self.check_until_whole(topic, FLAGS[flags])
+                if not earlier.startswith("lost"):
+                    self.assertEqual("or --last-deletion" in run.stderr, flags == "plain" and accident in ("apart", "cut-and-deleted"))
+
+    def check_until_whole(self, topic, flags):
+        """A refusal and a repeated command write nothing, and a run that leaves records out names the flags for them."""
+        runs = []
+        while len(runs) < 4:
+            before = self.all_values(topic)
+            runs.append(self.run_append(topic, *flags))
+            values = self.all_values(topic)
+            self.assertEqual(len(set(values)), len(values), str(runs[-1]))
+            self.assertEqual(runs[-1].wait() == EXIT_DONE, values != before, str(runs[-1]))
+            if values != before:
+                self.assertEqual((self.run_append(topic, *flags).wait(), self.all_values(topic)), (EXIT_DONE, values))
+            advice = ADVICE.search(runs[-1].stderr)
+            self.assertEqual(advice is None, sorted(values) == sorted(old(range(30))), str(runs[-1]))
+            if advice is None:
+                return runs[0]
+            flags = shlex.split(advice[1])
+        return self.fail("the advice does not end")
+
+    def test_older_records_that_the_retention_explains_need_no_question(self):
+        for first, hours in ((0, 9), (10, 2), (20, 1)):
+            self.write(range(first, first + 10), age_ms=hours * HOUR_MS)
+        self.cluster.set("orders", "retention.ms", 5 * HOUR_MS)
+        for start in (10, 20, 20, 30):
+            self.back_up()
+            self.cluster.delete_records("orders", 0, start)
+        refusal = self.append(expected=EXIT_CANNOT_START).stderr
+        self.assertRegex(refusal, "10 records of its last deletion, and 10 of earlier ones .* Add --from-time")
+        self.append("--last-deletion")
+        self.assertIn("10 older records, as its retention explains", self.append().stderr)
+        self.assertEqual(self.values(), old([*range(20, 30), *range(10, 20)]))
+        self.assertIn("20 records", self.restore("--dry-run", "--append", "--rename", "orders=copy", *self.copy_flags(refusal)).stdout)
+
+    def copy_flags(self, refusal):
+        self.cluster.create("copy", 2)
+        self.cluster.set("copy", "retention.ms", 5 * HOUR_MS)
+        return shlex.split(ADVICE.search(refusal)[1])
+
+    def test_a_transaction_that_was_left_out_comes_back_whole(self):
+        now = int(time.time() * 1000)
+
+        def record(offset, attributes=0):
+            return batch_of_one(offset, str(offset).encode(), attributes=attributes, time_ms=now)
+
+        log = [record(0, TRANSACTIONAL), end_of_transaction(1, ABORT, now), record(2, TRANSACTIONAL), record(3), record(4, TRANSACTIONAL), record(5)]
+        self.cluster = self.lead_with_log(self.cluster, log)
+        moment = self.back_up()
+        self.cluster = self.lead_with_log(self.cluster, [*log, record(6, TRANSACTIONAL), end_of_transaction(7, COMMIT, now), record(8)])
+        self.back_up()
+        for number, earlier in enumerate(((), ("--append", "--from-offset", 0))):
+            with self.subTest(earlier):
+                rename = ("--rename", f"orders=copy{number}")
+                self.cluster.create(f"copy{number}", 2)
+                self.assertIn("a transaction from offset 2 on is left out", self.restore(*rename, "--at", moment, *earlier).stderr)
+                for _ in range(2):
+                    self.append(*rename, "--from-offset", 0)
+                    self.assertEqual(self.values(topic=f"copy{number}"), list("352468"))
