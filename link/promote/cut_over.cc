@@ -151,7 +151,7 @@ asio::awaitable<absl::Status> CutOver::CheckAgain() {
 asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransactions() {
   if (order_.without_source) co_return TransactionsByProducer();
   std::vector<int64_t> producers;
-  for (const UnendedTransaction& open : fresh_.OpenTransactions()) producers.push_back(open.producer_id);
+  for (const OpenInCopy& open : fresh_.OpenTransactions()) producers.push_back(open.producer_id);
   co_return co_await source_.ListTransactions(std::move(producers));
 }
 
@@ -282,8 +282,8 @@ asio::awaitable<absl::Status> CutOver::WaitForFollowers() {
 
 // Topics of `promote --topic` had no open transaction. One that they have now is of a producer that has moved.
 asio::awaitable<absl::Status> CutOver::AbortTransactions() {
-  const std::vector<UnendedTransaction> open = fresh_.OpenTransactions();
-  for (const UnendedTransaction& transaction : open) {
+  const std::vector<OpenInCopy> open = fresh_.OpenTransactions();
+  for (const OpenInCopy& transaction : open) {
     HostedPartition* const hosted = link_.Led(transaction.partition);
     if (hosted == nullptr) continue;  // another broker leads it already
     const PartitionUse use(hosted->users);

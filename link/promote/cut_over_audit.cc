@@ -99,7 +99,7 @@ asio::awaitable<absl::StatusOr<AuditReport>> CutOver::AuditStoppedSource() {
   SLIP_CO_RETURN_IF_ERROR(co_await AskForEnds(/*producers_have_stopped=*/true));
   SLIP_CO_ASSIGN_OR_RETURN(AuditReport report, co_await Audit());
   if (!report.holds()) co_return report;
-  for (const UnendedTransaction& open : fresh_.OpenTransactions()) {
+  for (const OpenInCopy& open : fresh_.OpenTransactions()) {
     const auto known = transactions.find(open.producer_id);
     if (known == transactions.end()) co_return absl::UnavailableError("a transaction has just begun at the source");
     if (IsEnding(known->second))

@@ -75,7 +75,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     TellOfRefusals(transactions);
     co_await TellOfGroups();
   } else {
-    const auto to_abort = std::ranges::count_if(fresh_.OpenTransactions(), [&](const UnendedTransaction& open) {
+    const auto to_abort = std::ranges::count_if(fresh_.OpenTransactions(), [&](const OpenInCopy& open) {
       const auto known = transactions.find(open.producer_id);
       return known == transactions.end() || !IsEnding(known->second);
     });

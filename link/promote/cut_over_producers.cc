@@ -20,9 +20,9 @@ std::string NameSomeProducers(const std::set<std::string>& producers) {
   return ListSomeNames(std::vector<std::string>(producers.begin(), producers.end()), kProducersNamed);
 }
 
-std::string DescribeOpen(const std::vector<UnendedTransaction>& open, const TransactionsByProducer& transactions) {
+std::string DescribeOpen(const std::vector<OpenInCopy>& open, const TransactionsByProducer& transactions) {
   std::set<std::string> producers;
-  for (const UnendedTransaction& transaction : open) {
+  for (const OpenInCopy& transaction : open) {
     const auto known = transactions.find(transaction.producer_id);
     const bool has_name = known != transactions.end() && !known->second.transactional_id.empty();
     producers.insert(absl::StrCat("producer ", transaction.producer_id,
@@ -135,7 +135,7 @@ absl::Status CutOver::StillWritten() const {
 
 asio::awaitable<absl::Status> CutOver::CheckNoTransactionIsOpen() {
   SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
-  const std::vector<UnendedTransaction> open = fresh_.OpenTransactions();
+  const std::vector<OpenInCopy> open = fresh_.OpenTransactions();
   if (open.empty()) co_return absl::OkStatus();
   co_return absl::FailedPreconditionError(
       absl::StrCat(DescribeOpen(open, transactions),
@@ -145,7 +145,7 @@ asio::awaitable<absl::Status> CutOver::CheckNoTransactionIsOpen() {
 void CutOver::TellOfRefusals(const TransactionsByProducer& transactions) const {
   if (std::chrono::steady_clock::now() - LastArrival() < kSilenceOfStoppedTopic)
     tell_("records may still arrive at the source: promote would refuse until they stop");
-  if (const std::vector<UnendedTransaction> open = fresh_.OpenTransactions(); !open.empty())
+  if (const std::vector<OpenInCopy> open = fresh_.OpenTransactions(); !open.empty())
     tell_(absl::StrCat(DescribeOpen(open, transactions), "; promote would refuse until it ends"));
 }
 

@@ -29,8 +29,8 @@ size_t LinkCopies::CountLed() const {
   return count;
 }
 
-std::vector<UnendedTransaction> LinkCopies::OpenTransactions() const {
-  std::vector<UnendedTransaction> open;
+std::vector<OpenInCopy> LinkCopies::OpenTransactions() const {
+  std::vector<OpenInCopy> open;
   ForEachLed([&open](const HostedPartition& partition) {
     for (const auto& [id, producer] : partition.log.producers().producers())
       if (producer.transaction_first_offset)

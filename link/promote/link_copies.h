@@ -11,7 +11,7 @@
 
 namespace slipstream {
 
-struct UnendedTransaction {
+struct OpenInCopy {
   TopicPartition partition;
   int64_t producer_id;
   int16_t producer_epoch;
@@ -30,7 +30,7 @@ class LinkCopies {
   // Calls `visit` for each partition that this broker leads.
   void ForEachLed(const std::function<void(const HostedPartition&)>& visit) const;
   size_t CountLed() const;
-  std::vector<UnendedTransaction> OpenTransactions() const;
+  std::vector<OpenInCopy> OpenTransactions() const;
   // Returns an error if nobody can lead a copy, because only this broker was in sync, and its log dir is gone.
   absl::Status CheckLogDirs() const;
 
