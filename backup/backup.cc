@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/encryption/encrypted_store.h"
 #include "backup/write/backup_audit.h"
 #include "backup/write/lost_ranges.h"
 #include "backup/write/moment_taker.h"
@@ -307,6 +308,7 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   const std::function<absl::Status()> find = [&]() -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(Catalog catalog, Catalog::Open(store_));  // as a restore would find it
     lost_entry = catalog.damage();
+    if (KeyRing* const keys = KeyRingOf(store_)) SLIP_RETURN_IF_ERROR(keys->StoreLostKeys());
     damage = FindDamage(catalog, search.options);
     if (absl::IsUnavailable(damage.status()) || absl::IsCancelled(damage.status())) return damage.status();
     if (search.read_to) {  // that may have taken hours

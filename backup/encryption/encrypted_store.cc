@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "backup/encryption/key_ring.h"
 #include "backup/encryption/sealed_object.h"
 #include "backup/object_names.h"
 #include "backup/store/object_content.h"
@@ -52,8 +51,10 @@ class SealedBuffers {
 
 class EncryptedStore final : public ObjectStore {
  public:
-  EncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key)
-      : sealed_(std::move(sealed)), keys_(*sealed_, std::move(user_key)) {}
+  EncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key, LostKeysSink on_lost)
+      : sealed_(std::move(sealed)), keys_(*sealed_, std::move(user_key), std::move(on_lost)) {}
+
+  KeyRing& keys() { return keys_; }
 
   absl::Status Create(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) override {
     if (name == kBackupFile) {
@@ -62,6 +63,7 @@ class EncryptedStore final : public ObjectStore {
     }
     // Without a key all is lost, and only a running writer can bring one back. Each run ends with a state.
     if (absl::StartsWith(name, kStateFolder)) SLIP_RETURN_IF_ERROR(keys_.StoreLostKeys());
+    if (absl::StartsWith(name, kLogFolder)) SLIP_RETURN_IF_ERROR(keys_.WatchKeys());
     const absl::Status created = SealAndCreate(name, pieces, kind);
     if (!absl::IsAlreadyExists(created)) return created;
     // An earlier call may have stored the same content, with another salt.
@@ -146,8 +148,14 @@ class EncryptedStore final : public ObjectStore {
 
 }  // namespace
 
-std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key) {
-  return std::make_unique<EncryptedStore>(std::move(sealed), std::move(user_key));
+std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key,
+                                                LostKeysSink on_lost) {
+  return std::make_unique<EncryptedStore>(std::move(sealed), std::move(user_key), std::move(on_lost));
+}
+
+KeyRing* KeyRingOf(ObjectStore& store) {
+  auto* const encrypted = dynamic_cast<EncryptedStore*>(&store);
+  return encrypted == nullptr ? nullptr : &encrypted->keys();
 }
 
 }  // namespace slipstream

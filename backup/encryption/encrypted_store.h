@@ -1,9 +1,10 @@
 // Shows an encrypted backup, of format 2, as one of format 1: with the same names, and with the sizes, positions and
-// bytes of their content. So nothing that reads or writes a backup knows of encryption.
+// bytes of their content. So nothing that reads or writes records knows of encryption.
 #pragma once
 
 #include <memory>
 
+#include "backup/encryption/key_ring.h"
 #include "backup/store/object_store.h"
 #include "session/security/secret.h"
 
@@ -11,6 +12,10 @@ namespace slipstream {
 
 // Sends no request. The first call that needs the master key opens the backup, with the errors of KeyRing, and creating
 // backup.json makes that key. Calls encrypt and decrypt on their own thread. Read fails with kDataLoss too.
-std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key);
+std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key,
+                                                LostKeysSink on_lost = nullptr);
+
+// Returns the keys of a store that MakeEncryptedStore has made; nullptr for any other store.
+KeyRing* KeyRingOf(ObjectStore& store);
 
 }  // namespace slipstream

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <optional>
 #include <span>
 #include <utility>
@@ -16,6 +17,7 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kWitnessesPerFolder = 3;
+constexpr int64_t kBetweenKeyListingsMs = 500;
 
 std::string NameOfKeyRemoval(const std::string& id) { return absl::StrCat(kKeysFolder, id, ".removed"); }
 
@@ -82,6 +84,7 @@ absl::StatusOr<std::string> KeyRing::ReadClusterId() {
 }
 
 absl::Status KeyRing::Open(const absl::StatusOr<BackupFile>& file) {
+  seen_at_ = TimeOf(store_);
   StoredKeys keys;
   if (file.ok()) {
     SLIP_ASSIGN_OR_RETURN(keys, ReadStoredKeys(store_));
@@ -113,6 +116,7 @@ absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& che
     }
     for (const StoredKey& each : keys.whole)
       if (each.key_check == key.key_check) seen_[each.id] = each.text;
+    opened_with_damage_ = !keys.damaged.empty();
     BecomeOpen(*std::move(master), key);
     return absl::OkStatus();
   }
@@ -146,7 +150,10 @@ absl::Status KeyRing::CreateClusterId(const std::string& cluster_id) {
   const absl::Status created = CreateCatalogObject(store_, kBackupFile, TextOfBackupFile({cluster_id, key.key_check}));
   if (absl::IsAlreadyExists(created)) store_.Delete(kKeysFolder + key.id).IgnoreError();  // readers pass it anyway
   SLIP_RETURN_IF_ERROR(created);
-  if (const std::lock_guard lock(mutex_); !is_open_) BecomeOpen(std::move(master), key);
+  if (const std::lock_guard lock(mutex_); !is_open_) {
+    seen_at_ = key.time;
+    BecomeOpen(std::move(master), key);
+  }
   return created;
 }
 
@@ -161,30 +168,55 @@ absl::StatusOr<bool> KeyRing::IsRemoved(const std::string& id) {
   return UnsealsAny(store_, master_, {NameOfKeyRemoval(id)});
 }
 
-absl::Status KeyRing::StoreLostKeys() {
-  SLIP_ASSIGN_OR_RETURN(const StoredKeys keys, ReadOwnKeys());
-  const std::lock_guard lock(mutex_);
-  std::map<std::string, std::string> lost = seen_;
-  for (const StoredKey& key : keys.whole) {
-    seen_[key.id] = key.text;
-    lost.erase(key.id);
+absl::Status KeyRing::WatchKeys() {
+  SLIP_RETURN_IF_ERROR(MasterKey().status());
+  {
+    const std::lock_guard lock(mutex_);
+    const Timestamp now = TimeOf(store_);
+    if (std::abs(now.value - seen_at_.value) < kBetweenKeyListingsMs) return absl::OkStatus();
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> ids, ListKeyIds(store_));
+    if (stored_ids_ == ids) {
+      seen_at_ = now;
+      return absl::OkStatus();
+    }
   }
-  for (const auto& [id, text] : lost) SLIP_RETURN_IF_ERROR(StoreAgain(id, text));
+  return StoreLostKeys();
+}
+
+absl::Status KeyRing::StoreLostKeys() {
+  SLIP_RETURN_IF_ERROR(MasterKey().status());
+  const std::lock_guard lock(mutex_);  // before the read, or a key that another thread finds would look lost
+  const Timestamp now = TimeOf(store_);
+  stored_ids_ = std::nullopt;
+  SLIP_ASSIGN_OR_RETURN(const StoredKeys keys, ReadOwnKeys());
+  for (const StoredKey& key : keys.whole) seen_[key.id] = key.text;
+  std::vector<std::string> lost, forgotten;
+  for (const auto& [id, text] : seen_) {
+    if (std::ranges::count(keys.whole, id, &StoredKey::id) > 0) continue;
+    SLIP_ASSIGN_OR_RETURN(const bool is_removed, IsRemoved(id));
+    (is_removed || keys.repaired.contains(id) ? forgotten : lost).push_back(id);
+  }
+  for (const std::string& id : forgotten) seen_.erase(id);
+  if (!lost.empty() && on_lost_) on_lost_(lost, seen_at_);
+  for (const std::string& id : lost) SLIP_RETURN_IF_ERROR(StoreAgain(id));
+  if (lost.empty()) stored_ids_ = keys.ids;
+  seen_at_ = now;
   return absl::OkStatus();
 }
 
-absl::Status KeyRing::StoreAgain(const std::string& id, const std::string& text) {
-  SLIP_ASSIGN_OR_RETURN(const bool is_removed, IsRemoved(id));
-  if (!is_removed) {
-    const absl::Status created = CreateCatalogObject(store_, kKeysFolder + id, text);
-    if (!absl::IsAlreadyExists(created)) return created;
-    // The damaged object cannot be replaced, so the copy needs another id.
-    const std::string copy = text + "\n";
-    SLIP_RETURN_IF_ERROR(StoreAgain(IdOfStoredKey(copy), copy));
-    seen_[IdOfStoredKey(copy)] = copy;
+absl::Status KeyRing::StoreAgain(const std::string& id) {
+  // A damaged object cannot be replaced, so its copy needs another id.
+  for (std::string text = seen_.at(id);; text += "\n") {
+    const std::string stored_id = IdOfStoredKey(text);
+    SLIP_ASSIGN_OR_RETURN(const bool is_removed, IsRemoved(stored_id));
+    const absl::Status created =
+        is_removed ? absl::OkStatus() : CreateCatalogObject(store_, kKeysFolder + stored_id, text);
+    if (absl::IsAlreadyExists(created)) continue;
+    SLIP_RETURN_IF_ERROR(created);
+    seen_.erase(id);
+    if (!is_removed) seen_[stored_id] = text;
+    return absl::OkStatus();
   }
-  seen_.erase(id);
-  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<ListedKey>> KeyRing::List() {
@@ -225,10 +257,16 @@ absl::Status KeyRing::Remove(const std::string& id) {
   }
   // Of two users who remove each other's key, at least one finds the other's note.
   SLIP_ASSIGN_OR_RETURN(const bool is_own_removed, IsRemoved(own_id_));
-  if (!is_own_removed) return store_.Delete(kKeysFolder + id);
-  SLIP_RETURN_IF_ERROR(store_.Delete(removal));
-  return absl::AbortedError(
-      absl::StrCat("somebody has begun to remove ", own_id_, ", the key of --key-file; use one that stays"));
+  if (is_own_removed) {
+    SLIP_RETURN_IF_ERROR(store_.Delete(removal));
+    return absl::AbortedError(
+        absl::StrCat("somebody has begun to remove ", own_id_, ", the key of --key-file; use one that stays"));
+  }
+  // Without its copy, a damaged original would count as damage again.
+  SLIP_ASSIGN_OR_RETURN(const StoredKeys stored, ReadOwnKeys());
+  for (const auto& [original, copy] : stored.repaired)
+    if (copy == id) SLIP_RETURN_IF_ERROR(store_.Delete(kKeysFolder + original));
+  return store_.Delete(kKeysFolder + id);
 }
 
 }  // namespace slipstream

@@ -4,8 +4,10 @@
 #include <absl/status/statusor.h>
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +22,9 @@ struct ListedKey {
   bool is_own = false;  // the user's key opens it
 };
 
+// Called on any thread, before lost keys are stored again. Keys that were added or removed after `seen_at` are unknown.
+using LostKeysSink = std::function<void(const std::vector<std::string>& ids, Timestamp seen_at)>;
+
 // Thread-safe. All calls block, and the first one opens the backup. Errors are those of the store, or:
 //   kUnauthenticated  the user's key is wrong, or the backup is not encrypted
 //   kDataLoss         the stored key that the user needs may be damaged or lost
@@ -27,7 +32,8 @@ struct ListedKey {
 class KeyRing {
  public:
   // `store` has the objects as they are stored, and outlives this.
-  KeyRing(ObjectStore& store, Secret user_key) : store_(store), user_key_(std::move(user_key)) {}
+  KeyRing(ObjectStore& store, Secret user_key, LostKeysSink on_lost = nullptr)
+      : store_(store), user_key_(std::move(user_key)), on_lost_(std::move(on_lost)) {}
 
   absl::StatusOr<Secret> MasterKey();
   // Returns the kDataLoss of an earlier call, if that could not open the backup. Sends no request.
@@ -41,8 +47,12 @@ class KeyRing {
 
   // Stores the keys again that this has seen, and that the store has lost or damaged since. Leaves out removed ones.
   absl::Status StoreLostKeys();
+  // Lists the keys, at most twice a second, and calls StoreLostKeys if their ids have changed.
+  absl::Status WatchKeys();
+  // Returns true if a key was damaged when this opened the backup. Sends no request.
+  bool opened_with_damage() const { return is_open_ && opened_with_damage_; }
 
-  absl::StatusOr<std::vector<ListedKey>> List();  // the oldest first
+  absl::StatusOr<std::vector<ListedKey>> List();  // the oldest first; without damaged ones that have a whole copy
   // Returns the id, also if the backup has this key already.
   absl::StatusOr<std::string> Add(const Secret& new_key);
   // kInvalidArgument: there is no such key, or it is the user's own. So the last key always stays.
@@ -55,21 +65,25 @@ class KeyRing {
   // Opens the backup with a key that has this check; "": with one that can read any of `witnesses`.
   absl::Status OpenWithAny(const StoredKeys& keys, const std::string& check, const std::vector<std::string>& witnesses);
   void BecomeOpen(Secret master, const StoredKey& own);
-  absl::Status StoreAgain(const std::string& id, const std::string& text);
+  absl::Status StoreAgain(const std::string& id);
 
   absl::StatusOr<StoredKeys> ReadOwnKeys();  // those with the master key, and the damaged ones
   absl::StatusOr<bool> IsRemoved(const std::string& id);
 
   ObjectStore& store_;
   const Secret user_key_;
+  const LostKeysSink on_lost_;
 
-  std::atomic<bool> is_open_ = false;  // the next three do not change from then on
+  std::atomic<bool> is_open_ = false;  // the next four do not change from then on
   Secret master_;
   std::string key_check_, own_id_;
+  bool opened_with_damage_ = false;
 
   std::mutex mutex_;
   absl::Status damage_;
-  std::map<std::string, std::string> seen_;  // the text of each key, by its id
+  std::map<std::string, std::string> seen_;             // the text of each key, by its id
+  Timestamp seen_at_;                                   // the store had these keys then
+  std::optional<std::vector<std::string>> stored_ids_;  // as StoreLostKeys has left them; nullopt: unknown
 };
 
 }  // namespace slipstream

@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
+#include <absl/strings/strip.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
@@ -60,21 +61,31 @@ std::optional<StoredKey> ParseStoredKey(const std::string& id, const std::string
   return key;
 }
 
-}  // namespace
-
-absl::StatusOr<StoredKeys> ReadStoredKeys(ObjectStore& store) {
+absl::StatusOr<StoredKeys> ReadStoredKeysOnce(ObjectStore& store) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> ids, ListKeyIds(store));
   StoredKeys keys;
   for (const std::string& id : ids) {
     const absl::StatusOr<std::string> text = store.Read(kKeysFolder + id);
     if (absl::IsNotFound(text.status())) continue;  // it was removed meanwhile
     if (!text.ok()) return text.status();
+    keys.ids.push_back(id);
     if (std::optional<StoredKey> key = ParseStoredKey(id, *text))
       keys.whole.push_back(*std::move(key));
     else
       keys.damaged.push_back(id);
   }
+  for (const StoredKey& key : keys.whole)
+    for (absl::string_view original = key.text; absl::ConsumeSuffix(&original, "\n");)
+      if (const std::string id = IdOfStoredKey(original); std::erase(keys.damaged, id) > 0) keys.repaired[id] = key.id;
   return keys;
+}
+
+}  // namespace
+
+absl::StatusOr<StoredKeys> ReadStoredKeys(ObjectStore& store) {
+  absl::StatusOr<StoredKeys> keys = ReadStoredKeysOnce(store);
+  if (!keys.ok() || keys->damaged.empty()) return keys;
+  return ReadStoredKeysOnce(store);
 }
 
 std::string IdOfStoredKey(absl::string_view text) {

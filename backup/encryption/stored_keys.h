@@ -4,6 +4,7 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,7 +27,11 @@ struct StoredKey {
 struct StoredKeys {
   std::vector<StoredKey> whole;      // also those of a first run that has not got to begin the backup
   std::vector<std::string> damaged;  // their ids
+  // The other damaged ones, each with the id of its whole copy. A copy is the text with one more line break.
+  std::map<std::string, std::string> repaired;
+  std::vector<std::string> ids;  // of all three kinds, sorted
 };
+// Reads the keys a second time if it finds damage.
 absl::StatusOr<StoredKeys> ReadStoredKeys(ObjectStore& store);
 
 // Returns the first 16 hex digits of the SHA-256.

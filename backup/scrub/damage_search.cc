@@ -1,11 +1,13 @@
 #include "backup/scrub/damage_search.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <cmath>
 
+#include "backup/encryption/encrypted_store.h"
 #include "backup/format/backup_file.h"
 #include "backup/restore_plan.h"
 #include "backup/scrub/object_check.h"
@@ -48,9 +50,20 @@ absl::Status DamageAsError(const std::string& location, const DamagedObjects& ob
       moments == 0 ? "No moment lacks records because of that"
                    : absl::StrCat("`backup list` shows the ", moments,
                                   moments == 1 ? " moment that lacks" : " moments that lack", " records");
-  return WithTrouble(
-      absl::DataLossError(absl::StrCat(location, " is damaged: ", absl::StrJoin(named, ", "), ". ", spoiled)),
-      TroubleKind::kStoreDamaged);
+  const auto is_key = [](const auto& object) { return absl::StartsWith(object.first, kKeysFolder); };
+  std::vector<std::string> sentences = {absl::StrCat(location, " is damaged: ", absl::StrJoin(named, ", "))};
+  if (moments > 0 || !std::ranges::all_of(objects, is_key)) sentences.push_back(spoiled);
+  if (std::ranges::any_of(objects, is_key))
+    sentences.emplace_back(
+        "Bring back the key's earlier version, or run `backup key remove` and `backup key add` for it");
+  return WithTrouble(absl::DataLossError(absl::StrJoin(sentences, ". ")), TroubleKind::kStoreDamaged);
+}
+
+DamagedObjects DamagedKeysOf(const std::vector<ListedKey>& keys) {
+  DamagedObjects damaged;
+  for (const ListedKey& key : keys)
+    if (key.time < Timestamp{0}) damaged[kKeysFolder + key.id] = {.is_missing = false};
+  return damaged;
 }
 
 absl::StatusOr<DamageSearch> DamageSearch::Begin(const Catalog& catalog, DamageOptions options) {
@@ -208,11 +221,21 @@ absl::Status DamageSearch::CheckBackupFile() {
   return absl::OkStatus();
 }
 
+// The catalog does not name the keys, so only a writer that has seen one can miss it.
+absl::Status DamageSearch::CheckKeys() {
+  KeyRing* const keys = KeyRingOf(catalog_->store());
+  if (keys == nullptr || (!options_.is_due && !keys->opened_with_damage())) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const std::vector<ListedKey> listed, keys->List());
+  damage_.objects.merge(DamagedKeysOf(listed));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<BackupDamage> DamageSearch::Finish() && {
   ReadWaiting();
   SLIP_RETURN_IF_ERROR(failure_);
   SLIP_RETURN_IF_ERROR(CheckEntries());
   SLIP_RETURN_IF_ERROR(CheckStates());
+  SLIP_RETURN_IF_ERROR(CheckKeys());
   if (options_.is_due || options_.known.contains(kBackupFile)) SLIP_RETURN_IF_ERROR(CheckBackupFile());
   if (damage_.objects.empty()) return std::move(damage_);
   const int64_t oldest_moment = oldest_ ? oldest_->moment->summary.entry : catalog_->oldest_state();

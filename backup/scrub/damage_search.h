@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "backup/catalog.h"
+#include "backup/encryption/key_ring.h"
 #include "backup/scrub/spoiled_moments.h"
 
 namespace slipstream {
@@ -36,6 +37,8 @@ struct BackupDamage {
 // Returns kDataLoss, which names the first few objects; OK if there are none. `moments`: how many are spoiled.
 absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t moments);
 
+DamagedObjects DamagedKeysOf(const std::vector<ListedKey>& keys);
+
 // One search, in steps, for a caller that reads the catalog anyway.
 class DamageSearch {
  public:
@@ -56,6 +59,7 @@ class DamageSearch {
   absl::Status CheckEntries();
   absl::Status CheckStates();
   absl::Status CheckBackupFile();
+  absl::Status CheckKeys();
   // Reads these entries or states, and notes those that are lost.
   absl::Status Confirm(const char* folder, const std::vector<int64_t>& numbers, bool are_listed);
 

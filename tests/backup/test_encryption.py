@@ -57,6 +57,15 @@ class EncryptionTest(RestoreTestCase):
         path.with_name(hashlib.sha256(text).hexdigest()[:16]).write_bytes(text)
         path.unlink()
 
+    def add_key(self, key_file, *flags):
+        """Returns its object."""
+        run = self.check(EXIT_DONE, "backup", "key", "add", self.location, *(flags or self.key), "--new-key-file", key_file, "--format", "json")
+        return self.location / "keys" / self.lines(run, "key_added")[0]["id"]
+
+    def wait_for_entries(self, count):
+        count += len(self.objects("log"))
+        wait_until(lambda: len(self.objects("log")) >= count, "more entries")
+
     def stored(self):
         return {path: path.read_bytes() for path in self.objects("")}
 
@@ -203,6 +212,59 @@ class EncryptionTest(RestoreTestCase):
         self.assertIn("wrong key", key("list", self.key_file, expected=EXIT_AUTHENTICATION).stderr)
         self.assertEqual(self.in_backup("--key-file", new_file), self.records)
         self.assertEqual(before.items() - self.stored().items(), {(old, before[old])})
+
+    def test_a_damaged_spare_key_is_damage_until_it_is_removed(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        spare = self.add_key(self.key_file_with("the key of a new colleague"))
+        change_byte(spare, 40)
+        checks = [("restore", self.location, "--check", "--scrub", "1d"), ("backup", "key", "list", self.location),
+                  ("verify", self.location, f"kafka://{self.address}/{TOPIC}"), self.backup_args("--until", "caught-up", "--recheck")]
+        for command in checks:
+            self.assertRegex(self.check(EXIT_DIVERGENCE, *command, *self.key).stderr, f"keys/{spare.name} has changed.*`backup key remove`")
+        self.check(EXIT_DONE, "backup", "key", "remove", self.location, *self.key, "--id", spare.name)
+        for command in checks:
+            self.assertEqual(self.check(EXIT_DONE, *command, *self.key).complaints, [])
+
+    def test_a_running_backup_stores_only_the_current_keys_again(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        (old,), new_file = self.objects("keys"), self.key_file_with("the key of a new colleague")
+        backup = self.start(*self.backup_args("--interval", "1s", "--scrub", "1s", *self.key))
+        self.wait_for_entries(2)
+        new = self.add_key(new_file)
+        self.check(EXIT_DONE, "backup", "key", "remove", self.location, "--key-file", new_file, "--id", old.name)
+        self.assertEqual(backup.terminate(), EXIT_DONE)
+        self.assertNotIn("keys", backup.stderr)
+
+        backup = self.start(*self.backup_args("--interval", "1s", "--key-file", new_file))  # its first state is a minute away
+        self.wait_for_entries(2)
+        newest = self.add_key(self.key_file, "--key-file", new_file)
+        self.check(EXIT_DONE, "backup", "key", "remove", self.location, *self.key, "--id", new.name)
+        self.wait_for_entries(3)
+        (self.location / "keys").rename(self.home / "lost")
+        backup.wait_for_output(f"stores them again: {newest.name}. Repeat each `backup key add` and `backup key remove` since 2", 20)
+        self.assertEqual(backup.terminate(), EXIT_DONE)
+        self.assertEqual(self.objects("keys"), [newest])
+        self.assertEqual(self.in_backup(*self.key), self.records)
+
+    def test_a_running_scrub_repairs_the_keys_that_it_has_seen(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        (own,), spare_file = self.objects("keys"), self.key_file_with("the key of a new colleague")
+        seen, unseen = self.add_key(spare_file), self.add_key(self.key_file_with("the key of another colleague"))
+        change_byte(unseen, 40)
+        backup = self.start(*self.backup_args("--scrub", "1s", *self.key))
+        backup.wait_for_output(f"keys/{unseen.name} has changed")
+        self.check(EXIT_DONE, "backup", "key", "remove", self.location, *self.key, "--id", unseen.name)
+        seen.write_text("damaged")
+        backup.wait_for_output(f"stores them again: {seen.name}")
+        self.assertEqual(backup.terminate(), EXIT_DONE)
+        self.check(EXIT_DONE, "restore", self.location, "--check", "--scrub", "1d", "--key-file", spare_file)
+        listed = self.lines(self.check(EXIT_DONE, "backup", "key", "list", self.location, *self.key, "--format", "json"), "key")
+        (copy,) = (line["id"] for line in listed if not line["in_use"])
+        self.check(EXIT_DONE, "backup", "key", "remove", self.location, *self.key, "--id", copy)
+        self.assertEqual([path for path in self.objects("keys") if not path.suffix], [own])
 
     def test_a_running_backup_fills_an_emptied_place_again(self):
         self.add_day("monday")

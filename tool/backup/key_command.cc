@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/encryption/key_ring.h"
+#include "backup/scrub/damage_search.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
 #include "tool/backup/opened_backup.h"
@@ -37,12 +38,13 @@ void PrintListedKey(const ListedKey& key, bool is_json) {
             key.is_own ? "; the key of --key-file" : "");
 }
 
-absl::Status DoKeyAction(const BackupKeyFlags& flags, const Secret& new_key, KeyRing& keys) {
+absl::Status DoKeyAction(const BackupKeyFlags& flags, const Secret& new_key, KeyRing& keys,
+                         const std::string& location) {
   const bool is_json = flags.backup.format == "json";
   if (flags.action == "list") {
     SLIP_ASSIGN_OR_RETURN(const std::vector<ListedKey> listed, keys.List());
     for (const ListedKey& key : listed) PrintListedKey(key, is_json);
-    return absl::OkStatus();
+    return DamageAsError(location, DamagedKeysOf(listed), /*moments=*/0);
   }
   std::string id = flags.id;
   const bool adds = flags.action == "add";
@@ -85,7 +87,7 @@ absl::Status RunBackupKey(const BackupKeyFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
   KeyRing keys(*store, key);
   SLIP_RETURN_IF_ERROR(WithBackupExitCode(keys.MasterKey().status(), ExitCode::kCannotStart));
-  return WithBackupExitCode(DoKeyAction(flags, new_key, keys), ExitCode::kRuntime);
+  return WithBackupExitCode(DoKeyAction(flags, new_key, keys, store->location()), ExitCode::kRuntime);
 }
 
 }  // namespace slipstream

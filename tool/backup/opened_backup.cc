@@ -3,6 +3,7 @@
 #include <absl/status/statusor.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -128,7 +129,12 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreWith(const BackupSettings&
                         WithExitCode(OpenObjectStore(settings.location, std::move(options)), ExitCode::kUsage));
   if (settings.key_file.empty()) return store;
   SLIP_ASSIGN_OR_RETURN(Secret key, ReadKeyFile(settings.key_file));
-  return MakeEncryptedStore(std::move(store), std::move(key));
+  const auto on_lost = [location = store->location()](const std::vector<std::string>& ids, Timestamp seen_at) {
+    PrintTrouble(
+        absl::StrCat(location, " has lost or changed keys, so the backup stores them again: ", absl::StrJoin(ids, ", "),
+                     ". Repeat each `backup key add` and `backup key remove` since ", FormatMomentTime(seen_at)));
+  };
+  return MakeEncryptedStore(std::move(store), std::move(key), on_lost);
 }
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
