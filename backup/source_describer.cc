@@ -14,7 +14,7 @@
 namespace slipstream {
 namespace {
 
-absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic) {
+absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic, SourceDescriber::SettingFilter also) {
   if (topic.error_code != KafkaError::kNone) {
     const std::string text = absl::StrCat("the source responds ", KafkaErrorName(topic.error_code));
     if (IsRetriable(topic.error_code)) return absl::UnavailableError(text);
@@ -26,8 +26,8 @@ absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic) {
   for (const DescribeConfigsResourceResult& setting : topic.configs) {
     const auto source = static_cast<ConfigSource>(setting.config_source);
     // Another cluster has other defaults. Kafka also says "default" for what comes from log.retention.hours.
-    const bool matters =
-        DecidesAboutDeletion(setting.name) || (setting.name == "max.message.bytes" && source != ConfigSource::kDefault);
+    const bool matters_if_set = setting.name == "max.message.bytes" || (also != nullptr && also(setting.name));
+    const bool matters = DecidesAboutDeletion(setting.name) || (matters_if_set && source != ConfigSource::kDefault);
     if (setting.value && (source == ConfigSource::kTopic || matters)) settings[setting.name] = *setting.value;
   }
   return settings;
@@ -36,11 +36,11 @@ absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic) {
 }  // namespace
 
 asio::awaitable<absl::StatusOr<SourceDescriber::SettingsByTopic>> SourceDescriber::SettingsOf(
-    std::vector<std::string> topics) {
+    std::vector<std::string> topics, SettingFilter also) {
   SettingsByTopic settings;
   for (std::vector<std::string>& some : DivideAmongRequests(std::move(topics), kTopicsAtOnce)) {  // for less memory
     SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await admin_.DescribeSettings(std::move(some)));
-    for (const DescribeConfigsResult& topic : described) settings[topic.resource_name] = SettingsIn(topic);
+    for (const DescribeConfigsResult& topic : described) settings[topic.resource_name] = SettingsIn(topic, also);
   }
   co_return settings;
 }

@@ -17,13 +17,16 @@ namespace slipstream {
 class SourceDescriber {
  public:
   using SettingsByTopic = std::map<std::string, absl::StatusOr<TopicSettings>>;
+  using SettingFilter = bool (*)(absl::string_view name);
 
   // `metadata` outlives this, and its owner keeps it fresh.
   SourceDescriber(asio::io_context& io, const ClientConfig& config, const ClusterMetadata& metadata)
       : admin_(io, config, metadata, "source") {}
 
   // Returns DescribedTopic::settings of each topic, or why the source refuses them. An error: no broker responds.
-  asio::awaitable<absl::StatusOr<SettingsByTopic>> SettingsOf(std::vector<std::string> topics);
+  // `also`: selects further settings to return if the source's operator has set them for its brokers.
+  asio::awaitable<absl::StatusOr<SettingsByTopic>> SettingsOf(std::vector<std::string> topics,
+                                                              SettingFilter also = nullptr);
 
   // Sets the replicas and the ACLs of the topics. What the source does not tell stays as it is.
   asio::awaitable<void> AddReplicasAndAcls(std::map<std::string, DescribedTopic>& topics);

@@ -51,6 +51,7 @@ ReplicaManager::ReplicaManager(asio::io_context& io, const ReplicaManagerConfig&
       epochs_(logs),
       pause_(io.get_executor(), catalog.clock()) {
   if (config_.on_high_watermark) followed_.OnHighWatermark(config_.on_high_watermark);
+  if (config_.takes_all_states) RecallFences();
 }
 
 void ReplicaManager::Report(const TopicPartition& partition, absl::string_view what,
@@ -83,7 +84,6 @@ asio::awaitable<DeltaResult> ReplicaManager::Apply(MetadataDelta delta) {
     co_await followed_.SetBrokers(std::move(delta.brokers));
     result.stopped = co_await Stop(std::move(delta.stopped));
     result.changed = co_await Become(std::move(delta.changed));
-    if (config_.fences != nullptr) (void)co_await SaveFences(/*sync=*/false);
     if (!closed_) followed_.Tend();
   }
   co_return result;
@@ -93,8 +93,7 @@ asio::awaitable<void> ReplicaManager::TryLogsAgain() {
   for (const TopicPartition& partition : std::set(undeleted_)) co_await Delete(partition);
   std::vector<AssignedPartition> states;
   for (const auto& [partition, state] : without_log_) states.push_back(state);
-  if (!states.empty()) (void)co_await Become(std::move(states));
-  if (config_.fences != nullptr) (void)co_await SaveFences(/*sync=*/false);
+  (void)co_await Become(std::move(states));  // also saves the fences
 }
 
 KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why,
@@ -104,30 +103,32 @@ KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError
   return error;
 }
 
+KafkaError ReplicaManager::Admit(const AssignedPartition& state) {
+  const bool is_late = IsFencedOut(state);  // then it must not replace the state that waits for its log
+  if (undeleted_.contains(state.partition)) {
+    if (!is_late) NoteState(state);
+    if (!is_late) without_log_.insert_or_assign(state.partition, state);
+    return KafkaError::kKafkaStorageError;
+  }
+  if (is_late) return KafkaError::kStaleControllerEpoch;
+  const KafkaError error = Check(state);
+  if (error != KafkaError::kNone) without_log_.erase(state.partition);
+  // A state that gives this broker no role outdates the earlier ones too.
+  if (error == KafkaError::kNone || (config_.takes_all_states && error != KafkaError::kStaleControllerEpoch))
+    NoteState(state);
+  return error;
+}
+
 KafkaError ReplicaManager::Check(const AssignedPartition& state) {
-  if (IsFencedOut(state)) return KafkaError::kStaleControllerEpoch;
+  if (const KafkaError error = CheckTopic(state); error != KafkaError::kNone) return error;
   const auto known = replicas_.find(state.partition);
-  std::optional<Uuid> id;
-  if (known != replicas_.end()) {
-    id = known->second.state.topic_id;
-  } else if (const HostedTopic* const topic = catalog_.Find(state.partition.topic)) {
-    id = topic->id;
-  } else if (const PartitionLog* const log = logs_.Find(state.partition)) {
-    id = log->topic_id();
-  }
-  if (id && !id->IsZero() && !state.topic_id.IsZero() && *id != state.topic_id) {
-    if (config_.takes_all_states && TopicIdOf(state.partition) == *id) contested_[state.partition] = state.topic_id;
-    return RefuseLog(state.partition, KafkaError::kInconsistentTopicId,
-                     absl::StrCat("the log dir has one of an earlier topic with this name (id ", id->ToString(),
-                                  "); check that log dir and controller are the right ones, then move its ",
-                                  "directory away and start this broker again"));
-  }
   const bool is_stale = known != replicas_.end() && (state.leader_epoch < known->second.state.leader_epoch ||
                                                      state.partition_epoch < known->second.state.partition_epoch);
   if (is_stale) return KafkaError::kStaleControllerEpoch;
   // The log may have newer records of an earlier process: those of an old epoch would fork it.
   const PartitionLog* const log = known == replicas_.end() ? logs_.Find(state.partition) : nullptr;
   if (log != nullptr && log->latest_epoch() > state.leader_epoch) {
+    if (config_.takes_all_states) return KafkaError::kStaleControllerEpoch;  // late states are expected then
     return RefuseLog(
         state.partition, KafkaError::kStaleControllerEpoch,
         absl::StrCat("its log has leader epoch ", log->latest_epoch()->value, ", and the controller says that it is ",
@@ -143,73 +144,77 @@ absl::StatusOr<PartitionLog*> ReplicaManager::OpenLog(const AssignedPartition& s
   return logs_.GetOrCreate(state.partition, state.topic_id);
 }
 
+asio::awaitable<void> ReplicaManager::CreateLogs(const std::vector<AssignedPartition>& states,
+                                                 const std::vector<KafkaError>& errors) {
+  std::vector<NewLog> new_logs;
+  for (size_t i = 0; i < states.size(); ++i) {
+    const AssignedPartition& state = states[i];
+    if (errors[i] != KafkaError::kNone || !state.HasReplica(config_.broker) || logs_.Find(state.partition) != nullptr)
+      continue;
+    const bool begins_epoch = config_.queue != nullptr && state.leader == config_.broker;
+    new_logs.push_back({state.partition, state.topic_id, {}, begins_epoch ? state.leader_epoch : LeaderEpoch{}});
+  }
+  if (!new_logs.empty() && config_.queue == nullptr) logs_.CreateMissing(new_logs);
+  if (!new_logs.empty() && config_.queue != nullptr) co_await logs_.CreateAll(*config_.queue, new_logs);
+}
+
+KafkaError ReplicaManager::PlanRole(const AssignedPartition& state, size_t place, RoleChanges& changes) {
+  const TopicPartition& partition = state.partition;
+  const absl::StatusOr<PartitionLog*> log = OpenLog(state);
+  if (!log.ok()) {
+    if (!logs_.IsOffline(partition)) without_log_.insert_or_assign(partition, state);
+    changes.given_up.push_back(partition);
+    return RefuseLog(partition, KafkaError::kKafkaStorageError, std::string(log.status().message()),
+                     TroubleOf(log.status()));
+  }
+  without_log_.erase(partition);
+  if (!contested_.contains(partition)) unusable_.erase(partition);
+  UpdateContest(partition);
+  const Role role = state.leader == config_.broker ? Role::kLeader : Role::kFollower;
+  Replica& replica = replicas_[partition];
+  replica.is_stopped = false;
+  const bool new_epoch = role != replica.role || state.leader_epoch > replica.state.leader_epoch;
+  // The same request again. To lead again would forget a proposal that the controller may accept.
+  if (role == Role::kLeader && !new_epoch && state.partition_epoch == replica.state.partition_epoch)
+    return KafkaError::kNone;
+  if (role != replica.role || (role == Role::kFollower && new_epoch)) changes.given_up.push_back(partition);
+  replica.state = state;
+  if (role == Role::kLeader) {
+    changes.leaders.push_back({.state = state, .log = *log, .new_epoch = new_epoch, .place = place, .elected = {}});
+  } else if (new_epoch) {
+    changes.followers.push_back({state.leader, {partition, state.topic_id, state.leader_epoch, *log, nullptr}});
+  }
+  return KafkaError::kNone;
+}
+
 // All logs change their owner together: a delta may have thousands of partitions.
 asio::awaitable<std::vector<KafkaError>> ReplicaManager::Become(std::vector<AssignedPartition> states) {
   std::vector<KafkaError> errors(states.size());
   std::set<TopicPartition> named;  // each has one owner of its log
-  std::vector<NewLog> new_logs;
-  std::vector<TopicPartition> given_up;
+  RoleChanges changes;
   for (size_t i = 0; i < states.size(); ++i) {
     const AssignedPartition& state = states[i];
-    bool has_old_log = undeleted_.contains(state.partition);
-    if (has_old_log) has_old_log = co_await Delete(state.partition) != KafkaError::kNone;
-    errors[i] = !named.insert(state.partition).second ? KafkaError::kInvalidRequest
-                : has_old_log                         ? KafkaError::kKafkaStorageError
-                                                      : Check(state);
-    const bool is_late = errors[i] == KafkaError::kStaleControllerEpoch && IsFencedOut(state);
-    // A late state must not replace the one that waits for its log.
-    if (has_old_log && !IsFencedOut(state)) without_log_.insert_or_assign(state.partition, state);
-    if (!has_old_log && errors[i] != KafkaError::kNone && !is_late) without_log_.erase(state.partition);
+    if (undeleted_.contains(state.partition)) co_await Delete(state.partition);
+    errors[i] = named.insert(state.partition).second ? Admit(state) : KafkaError::kInvalidRequest;
     if (errors[i] == KafkaError::kUnknownTopicOrPartition && config_.takes_all_states && EndRole(state)) {
       errors[i] = KafkaError::kNone;
-      given_up.push_back(state.partition);
-    } else if (errors[i] == KafkaError::kNone) {
-      NoteComeback(state);
-      const bool begins_epoch = config_.queue != nullptr && state.leader == config_.broker;
-      if (logs_.Find(state.partition) == nullptr)
-        new_logs.push_back({state.partition, state.topic_id, {}, begins_epoch ? state.leader_epoch : LeaderEpoch{}});
+      changes.given_up.push_back(state.partition);
     }
   }
-  if (!new_logs.empty() && config_.queue == nullptr) logs_.CreateMissing(new_logs);
-  if (!new_logs.empty() && config_.queue != nullptr) co_await logs_.CreateAll(*config_.queue, new_logs);
-  std::vector<Change> leaders;
-  std::vector<FollowedReplicas::Followed> followers;
-  for (size_t i = 0; i < states.size(); ++i) {
-    const AssignedPartition& state = states[i];
-    if (errors[i] != KafkaError::kNone || !state.HasReplica(config_.broker)) continue;
-    const absl::StatusOr<PartitionLog*> log = OpenLog(state);
-    if (!log.ok()) {
-      if (!logs_.IsOffline(state.partition)) without_log_.insert_or_assign(state.partition, state);
-      errors[i] = RefuseLog(state.partition, KafkaError::kKafkaStorageError, std::string(log.status().message()),
-                            TroubleOf(log.status()));
-      given_up.push_back(state.partition);
-      continue;
-    }
-    without_log_.erase(state.partition);
-    unusable_.erase(state.partition);
-    contested_.erase(state.partition);
-    const Role role = state.leader == config_.broker ? Role::kLeader : Role::kFollower;
-    Replica& replica = replicas_[state.partition];
-    replica.is_stopped = false;
-    const bool new_epoch = role != replica.role || state.leader_epoch > replica.state.leader_epoch;
-    // The same request again. To lead again would forget a proposal that the controller may accept.
-    if (role == Role::kLeader && !new_epoch && state.partition_epoch == replica.state.partition_epoch) continue;
-    if (role != replica.role || (role == Role::kFollower && new_epoch)) given_up.push_back(state.partition);
-    replica.state = state;
-    if (role == Role::kLeader) {
-      leaders.push_back({.state = state, .log = *log, .new_epoch = new_epoch, .place = i, .elected = {}});
-    } else if (new_epoch) {
-      followers.push_back({state.leader, {state.partition, state.topic_id, state.leader_epoch, *log, nullptr}});
-    }
-  }
-  co_await StopUsing(std::move(given_up));
-  co_await Lead(std::move(leaders), errors);
-  for (const FollowedReplicas::Followed& follower : followers) {
+  co_await CreateLogs(states, errors);
+  for (size_t i = 0; i < states.size(); ++i)
+    if (errors[i] == KafkaError::kNone && states[i].HasReplica(config_.broker))
+      errors[i] = PlanRole(states[i], i, changes);
+  co_await StopUsing(std::move(changes.given_up));
+  co_await Lead(std::move(changes.leaders), errors);
+  // Leaders need not wait for this sync, as their logs have the epoch. A follower must not join an ISR before it.
+  (void)co_await SaveFences();
+  for (const FollowedReplicas::Followed& follower : changes.followers) {
     const TopicPartition& partition = follower.state.partition;
     replicas_[partition].role = Role::kFollower;
     if (config_.config_of) follower.state.log->Configure(config_.config_of(partition.topic).log);
   }
-  co_await followed_.Follow(std::move(followers));
+  co_await followed_.Follow(std::move(changes.followers));
   co_return errors;
 }
 

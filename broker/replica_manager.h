@@ -49,7 +49,8 @@ struct ReplicaManagerConfig {
   // For a controller whose states may come late or twice. nullptr: they come in order, as in KRaft's log.
   std::shared_ptr<ReplicaFences> fences = {};
   // True: nothing but states may tell this broker that it has lost a replica. So a state without it ends its role, and
-  // one with another topic id makes CheckTopicId fail. REQUIRES: there are `fences`.
+  // one with another topic id makes CheckTopicId fail until one of the two ids is deleted. REQUIRES: there are
+  // `fences`, and no other thread uses them or the logs while the manager is constructed.
   bool takes_all_states = false;
   IoQueue* queue = nullptr;  // creates logs and saves the fences; nullptr: the manager's own thread does
 };
@@ -96,9 +97,11 @@ class ReplicaManager {
   const std::map<TopicPartition, Replica>& replicas() const { return replicas_; }
   // Returns the replicas that are neither led nor followed because of their logs, each with the reason.
   const std::map<TopicPartition, std::string>& unusable() const { return unusable_; }
-  // Returns kInconsistentTopicId if the replica is of another topic than `topic_id`. Zero: than the one that the
-  // controller has named last.
+  // Returns kInconsistentTopicId if the replica is of another topic than `topic_id`. Zero: if the controller has named
+  // two topic ids.
   KafkaError CheckTopicId(const TopicPartition& partition, const Uuid& topic_id) const;
+  // Returns true if a state has taken the replica from this broker, also in an earlier process, and its log is kept.
+  bool HasLeft(const TopicPartition& partition) const;
   BrokerId broker() const { return config_.broker; }
   int32_t controller_epoch() const { return controller_epoch_; }
   const IsrChanges& isr_changes() const { return isr_changes_; }
@@ -119,23 +122,39 @@ class ReplicaManager {
     absl::Status elected;  // an error of the log: the partition cannot be led
   };
 
+  struct RoleChanges {  // of one delta
+    std::vector<TopicPartition> given_up;
+    std::vector<Change> leaders;
+    std::vector<FollowedReplicas::Followed> followers;
+  };
+
   // In replica_manager_stops.cc.
+  void RecallFences();
   const AssignedPartition* LastStateOf(const TopicPartition& partition) const;  // nullptr: none since the start
   Uuid TopicIdOf(const TopicPartition& partition) const;                        // zero: unknown
   const ReplicaFence* FenceOf(const TopicPartition& partition, const Uuid& topic_id) const;  // nullptr: none
   bool IsFencedOut(const AssignedPartition& state) const;
-  bool IsStale(const StoppedReplica& stop) const;
+  bool IsStale(const StoppedReplica& stop, bool is_of_other_topic) const;
   void RaiseFence(const StoppedReplica& stop);
-  void NoteComeback(const AssignedPartition& state);
+  void NoteState(const AssignedPartition& state, const Uuid& rival_of = {});
+  KafkaError CheckTopic(const AssignedPartition& state);
+  // Begins or ends the refusal of requests without a topic id, as the fences say.
+  void UpdateContest(const TopicPartition& partition);
   // Takes a state without this broker. Returns true if it has a replica, which the caller must then stop using.
   bool EndRole(const AssignedPartition& state);
-  asio::awaitable<absl::Status> SaveFences(bool sync);  // reports an error, and ShrinkIsrs tries again
+  asio::awaitable<absl::Status> SaveFences();  // reports an error, and ShrinkIsrs tries again
   asio::awaitable<std::vector<KafkaError>> Stop(std::vector<StoppedReplica> stopped);
   asio::awaitable<KafkaError> Delete(TopicPartition partition);
   KafkaError SetAside(const TopicPartition& partition);
 
   asio::awaitable<std::vector<KafkaError>> Become(std::vector<AssignedPartition> states);
+  // Checks a state, and notes its epochs unless it is late.
+  KafkaError Admit(const AssignedPartition& state);
   KafkaError Check(const AssignedPartition& state);
+  // Creates the missing logs of the states that have no error.
+  asio::awaitable<void> CreateLogs(const std::vector<AssignedPartition>& states, const std::vector<KafkaError>& errors);
+  // Opens the log, and adds to `changes` what the state demands. `place`: that of the state in its delta.
+  KafkaError PlanRole(const AssignedPartition& state, size_t place, RoleChanges& changes);
   void Report(const TopicPartition& partition, absl::string_view what, std::optional<TroubleKind> trouble);
   // Reports once why the log in the log dir cannot be used. Returns `error`.
   KafkaError RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why,
@@ -168,7 +187,8 @@ class ReplicaManager {
   std::map<TopicPartition, std::string> unusable_;           // reported already
   std::set<TopicPartition> undeleted_;                       // their old logs are still there
   std::map<TopicPartition, AssignedPartition> without_log_;  // theirs could not be made
-  std::map<TopicPartition, Uuid> contested_;                 // a state has named this other topic id
+  std::set<TopicPartition> contested_;                       // states have named two topic ids
+  std::set<TopicPartition> left_before_start_;               // see HasLeft
   IsrChanges isr_changes_;
   EpochSaver epochs_;
   AppendTurn turn_;  // of the deltas

@@ -1,4 +1,4 @@
-// ReplicaManager: replicas that are stopped or deleted, and the fences that keep late states from bringing them back.
+// ReplicaManager: replicas that are stopped or deleted, and the fences that keep late states and removals out.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -7,6 +7,24 @@
 #include "broker/replica_manager.h"
 
 namespace slipstream {
+namespace {
+
+std::string ExplainTwoTopicIds(const Uuid& own, const Uuid& other) {
+  return absl::StrCat("its topic has id ", own.ToString(), " on this broker, and a state names id ", other.ToString(),
+                      "; pass the last state of the one that was deleted to Remove");
+}
+
+}  // namespace
+
+// Reads cannot ask the fences, which other threads may be changing.
+void ReplicaManager::RecallFences() {
+  for (const TopicPartition& partition : logs_.partitions()) {
+    const Uuid own = TopicIdOf(partition);
+    const ReplicaFence* const fence = FenceOf(partition, own);
+    if (fence != nullptr && fence->is_removed) left_before_start_.insert(partition);
+    if (config_.fences->FindRival(partition, own)) contested_.insert(partition);
+  }
+}
 
 const AssignedPartition* ReplicaManager::LastStateOf(const TopicPartition& partition) const {
   if (const auto known = replicas_.find(partition); known != replicas_.end()) return &known->second.state;
@@ -28,9 +46,9 @@ bool ReplicaManager::IsFencedOut(const AssignedPartition& state) const {
   const ReplicaFence* const fence = FenceOf(state.partition, state.topic_id);
   if (fence == nullptr) return false;
   const Uuid own = TopicIdOf(state.partition);
-  const auto contest = contested_.find(state.partition);
-  const bool waits_for_name = contest != contested_.end() && contest->second == state.topic_id;
-  const bool is_of_earlier_topic = !own.IsZero() && own != state.topic_id && !waits_for_name;
+  // Topic ids have no order. But this one was deleted here, or was known before and still wants nothing here.
+  const bool is_of_earlier_topic = !own.IsZero() && own != state.topic_id &&
+                                   (fence->deleted_in || (fence->rival_of != own && !state.HasReplica(config_.broker)));
   const bool has_log = logs_.Find(state.partition) != nullptr && !undeleted_.contains(state.partition);
   return (is_of_earlier_topic && config_.takes_all_states) || FencesOut(*fence, state, config_.broker, has_log);
 }
@@ -42,14 +60,55 @@ KafkaError ReplicaManager::CheckTopicId(const TopicPartition& partition, const U
   return is_other ? KafkaError::kInconsistentTopicId : KafkaError::kNone;
 }
 
-bool ReplicaManager::IsStale(const StoppedReplica& stop) const {
+bool ReplicaManager::HasLeft(const TopicPartition& partition) const {
+  const auto known = replicas_.find(partition);
+  if (known == replicas_.end()) return left_before_start_.contains(partition);
+  return !known->second.state.HasReplica(config_.broker);
+}
+
+KafkaError ReplicaManager::CheckTopic(const AssignedPartition& state) {
+  const TopicPartition& partition = state.partition;
+  const auto is_other = [&](const Uuid& id) {
+    return !id.IsZero() && !state.topic_id.IsZero() && id != state.topic_id;
+  };
+  const bool is_known = replicas_.contains(partition);
+  const PartitionLog* const log = logs_.Find(partition);
+  Uuid id = is_known ? TopicIdOf(partition) : log == nullptr ? Uuid{} : log->topic_id().value_or(Uuid{});
+  if (config_.takes_all_states && is_other(id)) {
+    NoteState(state, /*rival_of=*/id);
+    UpdateContest(partition);
+    return KafkaError::kInconsistentTopicId;
+  }
+  if (const HostedTopic* const topic = catalog_.Find(partition.topic); topic != nullptr && !is_known) id = topic->id;
+  if (!is_other(id)) return KafkaError::kNone;
+  if (config_.takes_all_states)
+    return RefuseLog(partition, KafkaError::kInconsistentTopicId, ExplainTwoTopicIds(id, state.topic_id));
+  return RefuseLog(partition, KafkaError::kInconsistentTopicId,
+                   absl::StrCat("the log dir has one of an earlier topic with this name (id ", id.ToString(),
+                                "); check that log dir and controller are the right ones, then move its ",
+                                "directory away and start this broker again"));
+}
+
+void ReplicaManager::UpdateContest(const TopicPartition& partition) {
+  if (!config_.takes_all_states) return;
+  const Uuid own = TopicIdOf(partition);
+  if (const std::optional<Uuid> rival = config_.fences->FindRival(partition, own)) {
+    contested_.insert(partition);
+    (void)RefuseLog(partition, KafkaError::kInconsistentTopicId, ExplainTwoTopicIds(own, *rival));
+  } else if (contested_.erase(partition) > 0) {
+    unusable_.erase(partition);
+  }
+}
+
+bool ReplicaManager::IsStale(const StoppedReplica& stop, bool is_of_other_topic) const {
+  const ReplicaFence* const fence = stop.partition_epoch < 0 ? nullptr : FenceOf(stop.partition, stop.topic_id);
+  if (fence != nullptr && fence->IsNewerThan(stop.leader_epoch, stop.partition_epoch)) return true;
+  if (is_of_other_topic) return false;
   if (stop.partition_epoch < 0) {
     const auto known = replicas_.find(stop.partition);
     return known != replicas_.end() && stop.leader_epoch >= LeaderEpoch{0} &&
            stop.leader_epoch < known->second.state.leader_epoch;
   }
-  const ReplicaFence* const fence = FenceOf(stop.partition, stop.topic_id);
-  if (fence != nullptr && stop.partition_epoch < fence->partition_epoch) return true;
   if (const AssignedPartition* const state = LastStateOf(stop.partition))
     return stop.leader_epoch < state->leader_epoch || stop.partition_epoch < state->partition_epoch;
   const PartitionLog* const log = logs_.Find(stop.partition);
@@ -67,21 +126,21 @@ void ReplicaManager::RaiseFence(const StoppedReplica& stop) {
   const PartitionLog* const log = state == nullptr ? logs_.Find(stop.partition) : nullptr;
   if (log != nullptr && log->topic_id() == topic_id)
     config_.fences->Raise(stop.partition, topic_id, {log->latest_epoch().value_or(LeaderEpoch{})});
+  config_.fences->Raise(stop.partition, topic_id, {.deleted_in = FenceOf(stop.partition, topic_id)->leader_epoch});
 }
 
-// Also after a restart a late removal must not take the replica that this broker has got back.
-void ReplicaManager::NoteComeback(const AssignedPartition& state) {
-  const ReplicaFence* const fence = FenceOf(state.partition, state.topic_id);
-  if (fence != nullptr && (fence->is_removed || !replicas_.contains(state.partition)))
-    config_.fences->Raise(state.partition, state.topic_id, {state.leader_epoch, state.partition_epoch});
+void ReplicaManager::NoteState(const AssignedPartition& state, const Uuid& rival_of) {
+  if (config_.fences == nullptr || state.topic_id.IsZero()) return;
+  config_.fences->Raise(state.partition, state.topic_id,
+                        {.leader_epoch = state.leader_epoch,
+                         .partition_epoch = state.partition_epoch,
+                         .is_removed = !state.HasReplica(config_.broker),
+                         .rival_of = rival_of});
 }
 
 bool ReplicaManager::EndRole(const AssignedPartition& state) {
   const TopicPartition& partition = state.partition;
-  const bool has_replica = replicas_.contains(partition) || logs_.Find(partition) != nullptr;
-  if (has_replica || FenceOf(partition, state.topic_id) != nullptr)
-    config_.fences->Raise(partition, state.topic_id, {state.leader_epoch, state.partition_epoch, /*is_removed=*/true});
-  if (!has_replica) return false;
+  if (!replicas_.contains(partition) && logs_.Find(partition) == nullptr) return false;
   unusable_.erase(partition);
   Replica& replica = replicas_[partition];
   replica.state = state;
@@ -89,17 +148,17 @@ bool ReplicaManager::EndRole(const AssignedPartition& state) {
   return true;
 }
 
-asio::awaitable<absl::Status> ReplicaManager::SaveFences(bool sync) {
+asio::awaitable<absl::Status> ReplicaManager::SaveFences() {
   absl::Status saved;
-  if (config_.fences != nullptr && config_.fences->NeedsSave(sync)) {
-    const std::function<absl::Status()> save = [this, sync] { return config_.fences->Save(sync); };
+  if (config_.fences != nullptr && config_.fences->NeedsSave()) {
+    const std::function<absl::Status()> save = [this] { return config_.fences->Save(); };
     if (config_.queue == nullptr) saved = save();
     if (config_.queue != nullptr) saved = co_await config_.queue->DoBlocking(save);
   }
   if (!std::exchange(has_unsaved_fences_, !saved.ok()) && !saved.ok())
     notice_({.kind = NoticeKind::kLogDir,
              .severity = NoticeSeverity::kError,
-             .text = absl::StrCat("the epochs of removed replicas cannot be stored: ", saved.message()),
+             .text = absl::StrCat("the epochs of replicas cannot be stored: ", saved.message()),
              .trouble = TroubleOf(saved)});
   co_return saved;
 }
@@ -111,10 +170,12 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<Stoppe
   for (size_t i = 0; i < stopped.size(); ++i) {
     const StoppedReplica& replica = stopped[i];
     const Uuid own = TopicIdOf(replica.partition);
-    if (!replica.topic_id.IsZero() && !own.IsZero() && own != replica.topic_id) {
-      RaiseFence(replica);
-    } else if (IsStale(replica)) {
+    const bool is_of_other_topic = !replica.topic_id.IsZero() && !own.IsZero() && own != replica.topic_id;
+    if (IsStale(replica, is_of_other_topic)) {
       errors[i] = KafkaError::kFencedLeaderEpoch;
+    } else if (is_of_other_topic) {
+      RaiseFence(replica);
+      UpdateContest(replica.partition);
     } else {
       RaiseFence(replica);
       without_log_.erase(replica.partition);
@@ -143,14 +204,15 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<Stoppe
 
 asio::awaitable<KafkaError> ReplicaManager::Delete(TopicPartition partition) {
   replicas_.erase(partition);
-  absl::Status deleted;
-  if (config_.fences != nullptr) deleted = co_await SaveFences(/*sync=*/true);  // first: the log has its epochs too
+  absl::Status deleted = co_await SaveFences();                        // first: the log has its epochs too
+  if (absl::IsResourceExhausted(deleted)) deleted = absl::OkStatus();  // the deletion makes room for them
   const std::vector<TopicPartition> only = {partition};
   const bool has_log = logs_.Find(partition) != nullptr;
   if (has_log && deleted.ok()) deleted = co_await logs_.DeleteAll(only);
   if (!has_log || deleted.ok()) {
     undeleted_.erase(partition);
     contested_.erase(partition);
+    left_before_start_.erase(partition);
     co_return KafkaError::kNone;
   }
   if (undeleted_.insert(partition).second)

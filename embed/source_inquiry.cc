@@ -1,5 +1,6 @@
 #include "embed/source_inquiry.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <map>
@@ -12,6 +13,13 @@
 
 namespace slipstream {
 namespace {
+
+// Returns true for the settings that clients rely on, besides those that decide what is deleted.
+bool IsPromiseToClients(absl::string_view setting) {
+  return setting == "min.insync.replicas" || setting == "max.compaction.lag.ms" ||
+         absl::StartsWith(setting, "message.timestamp.") || absl::StartsWith(setting, "flush.") ||
+         absl::StartsWith(setting, "compression.");
+}
 
 // The source is running, so its retention deletes nothing here that it keeps there.
 Follower::Source::Topic ToSourceTopic(const std::string& name, const DescribedTopic& described) {
@@ -64,7 +72,8 @@ asio::awaitable<absl::Status> SourceInquiry::Ask(Follower::Source& described) {
   std::vector<std::string> names;
   names.reserve(description.topics.size());
   for (const auto& [name, topic] : description.topics) names.push_back(name);
-  SLIP_CO_ASSIGN_OR_RETURN(const SourceDescriber::SettingsByTopic settings, co_await describer_.SettingsOf(names));
+  SLIP_CO_ASSIGN_OR_RETURN(const SourceDescriber::SettingsByTopic settings,
+                           co_await describer_.SettingsOf(names, IsPromiseToClients));
   for (auto& [name, topic] : description.topics) {
     const auto found = settings.find(name);
     const std::string what = absl::StrCat("the settings of topic ", name);

@@ -23,21 +23,27 @@ struct FenceLine {
   ReplicaFence fence;
 };
 
-// "orders 0 AQAAAAAAAAAAAAAAAAAAAA 3 7 removed 1459082212": with leader epoch and partition epoch, then the CRC.
+// "orders 0 AQAAAAAAAAAAAAAAAAAAAA 3 7 removed 3 - 1459082212": the fields of ReplicaFence in their order, then the
+// CRC.
 std::string FormatFenceLine(const FenceLine& line) {
-  const std::string text = absl::StrCat(line.partition.topic, " ", line.partition.partition, " ",
-                                        line.topic_id.ToString(), " ", line.fence.leader_epoch.value, " ",
-                                        line.fence.partition_epoch, line.fence.is_removed ? " removed" : " known");
+  const ReplicaFence& fence = line.fence;
+  const std::string text =
+      absl::StrCat(line.partition.topic, " ", line.partition.partition, " ", line.topic_id.ToString(), " ",
+                   fence.leader_epoch.value, " ", fence.partition_epoch, fence.is_removed ? " removed " : " known ",
+                   fence.deleted_in ? absl::StrCat(fence.deleted_in->value) : "-", " ",
+                   fence.rival_of.IsZero() ? "-" : fence.rival_of.ToString());
   return absl::StrCat(text, " ", Crc32c(std::as_bytes(std::span(text))), "\n");
 }
 
 std::optional<FenceLine> ParseFenceLine(absl::string_view text) {
   const std::vector<absl::string_view> fields = absl::StrSplit(text, ' ');
-  if (fields.size() != 7) return std::nullopt;
+  if (fields.size() != 9) return std::nullopt;
   FenceLine line;
   line.partition.topic = std::string(fields[0]);
   line.topic_id = Uuid::Parse(fields[2]).value_or(Uuid{});
   line.fence.is_removed = fields[5] == "removed";
+  if (LeaderEpoch epoch; absl::SimpleAtoi(fields[6], &epoch.value)) line.fence.deleted_in = epoch;
+  if (fields[7] != "-") line.fence.rival_of = Uuid::Parse(fields[7]).value_or(Uuid{});
   const bool has_numbers = absl::SimpleAtoi(fields[1], &line.partition.partition) &&
                            absl::SimpleAtoi(fields[3], &line.fence.leader_epoch.value) &&
                            absl::SimpleAtoi(fields[4], &line.fence.partition_epoch);
@@ -45,21 +51,32 @@ std::optional<FenceLine> ParseFenceLine(absl::string_view text) {
   return line;
 }
 
-absl::Status AppendFenceLines(FileIo& io, const std::filesystem::path& path, const std::string& lines, bool sync) {
+absl::Status AppendFenceLines(FileIo& io, const std::filesystem::path& path, const std::string& lines) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io.Open(path, OpenMode::kReadWrite));
   SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   if (!lines.empty()) SLIP_RETURN_IF_ERROR(file->WriteAt(std::as_bytes(std::span(lines)), FilePosition{size}));
-  return sync ? file->Sync() : absl::OkStatus();
+  return file->Sync();
+}
+
+ReplicaFence MergeFences(const ReplicaFence& known, const ReplicaFence& heard) {
+  const auto order = [](const ReplicaFence& fence) {
+    return std::tuple(fence.leader_epoch, fence.partition_epoch, fence.is_removed);
+  };
+  ReplicaFence merged = order(heard) > order(known) ? heard : known;
+  merged.deleted_in = std::max(known.deleted_in, heard.deleted_in);
+  merged.rival_of = heard.rival_of.IsZero() ? known.rival_of : heard.rival_of;
+  return merged;
 }
 
 }  // namespace
 
 bool FencesOut(const ReplicaFence& fence, const AssignedPartition& state, BrokerId self, bool has_log) {
-  if (state.leader_epoch < fence.leader_epoch || state.partition_epoch < fence.partition_epoch) return true;
+  if (fence.IsNewerThan(state.leader_epoch, state.partition_epoch)) return true;
   if (!state.HasReplica(self)) return false;
-  if (fence.is_removed && state.partition_epoch == fence.partition_epoch) return true;
+  if (fence.is_removed && state.leader_epoch == fence.leader_epoch && state.partition_epoch == fence.partition_epoch)
+    return true;
   // Other replicas have the records that it has written in this leader epoch.
-  return !has_log && state.leader == self && state.leader_epoch == fence.leader_epoch && state.replicas.size() > 1;
+  return !has_log && state.leader == self && fence.deleted_in == state.leader_epoch && state.replicas.size() > 1;
 }
 
 absl::StatusOr<std::shared_ptr<ReplicaFences>> ReplicaFences::Open(LogManager& logs, size_t fences_max) {
@@ -71,17 +88,26 @@ absl::StatusOr<std::shared_ptr<ReplicaFences>> ReplicaFences::Open(LogManager& l
     const bool others_go_on = !online.empty() && std::ranges::find(online, log_dir) == online.end();
     if (!read.ok() && !others_go_on) return read;
   }
-  fences->saved_ = fences->changes_;  // the last process may not have synced them
+  fences->Save().IgnoreError();  // now, so that later calls only append; the next one reports an error
   return fences;
 }
 
 // The journal stays incomplete, so the first Save replaces the file: it may be torn, or lack what others have.
 absl::Status ReplicaFences::Read(Journal& journal) {
   FileIo& io = logs_->io(journal.log_dir);
-  if (!io.Exists(journal.log_dir / kFile)) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const std::string content, ReadWholeFile(io, journal.log_dir / kFile, kLargeFileBytesMax));
-  for (const absl::string_view text : absl::StrSplit(content, '\n'))
-    if (const std::optional<FenceLine> line = ParseFenceLine(text)) Raise(line->partition, line->topic_id, line->fence);
+  const std::filesystem::path path = journal.log_dir / kFile;
+  if (!io.Exists(path)) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const std::string content, ReadWholeFile(io, path, kLargeFileBytesMax));
+  size_t damaged = 0;
+  for (const absl::string_view text : absl::StrSplit(content, '\n', absl::SkipEmpty())) {
+    const std::optional<FenceLine> line = ParseFenceLine(text);
+    if (line) Raise(line->partition, line->topic_id, line->fence);
+    if (!line) ++damaged;
+  }
+  if (damaged > 0)
+    damage_.push_back(absl::StrCat(path.native(), " is damaged in ", damaged, damaged == 1 ? " line" : " lines",
+                                   ", so this broker may accept a late state or removal; give it the current states "
+                                   "before any others"));
   return absl::OkStatus();
 }
 
@@ -91,39 +117,58 @@ const ReplicaFence* ReplicaFences::Find(const TopicPartition& partition, const U
   return found == fences_.end() ? nullptr : &found->second.fence;
 }
 
+std::optional<Uuid> ReplicaFences::FindRival(const TopicPartition& partition, const Uuid& own) const {
+  if (own.IsZero()) return std::nullopt;
+  for (auto each = fences_.lower_bound({partition, Uuid{}}); each != fences_.end(); ++each) {
+    const auto& [key, entry] = *each;
+    if (key.first != partition) break;
+    if (entry.fence.rival_of == own && !entry.fence.deleted_in) return key.second;
+  }
+  return std::nullopt;
+}
+
 void ReplicaFences::Raise(const TopicPartition& partition, const Uuid& topic_id, const ReplicaFence& fence) {
   const auto [found, is_new] = fences_.try_emplace({partition, topic_id}, Entry{.fence = fence});
   Entry& entry = found->second;
-  const bool is_newer =
-      std::tie(fence.partition_epoch, fence.is_removed) > std::tie(entry.fence.partition_epoch, entry.fence.is_removed);
-  ReplicaFence raised = is_newer ? fence : entry.fence;
-  raised.leader_epoch = std::max(fence.leader_epoch, entry.fence.leader_epoch);
+  const ReplicaFence raised = MergeFences(entry.fence, fence);
   if (!is_new && raised == entry.fence) return;
+  if (!is_new && entry.change <= spared_up_to_) --spared_;
   by_change_.erase(entry.change);
   entry = {raised, ++changes_};
   by_change_.emplace(entry.change, found->first);
-  if (fences_.size() > fences_max_) fences_.erase(by_change_.extract(by_change_.begin()).mapped());
+  ForgetOldest();
 }
 
-bool ReplicaFences::NeedsSave(bool sync) const { return !journals_.empty() && (sync ? synced_ : saved_) < changes_; }
+// A replica with a log keeps its fence, however long its state stays the same.
+void ReplicaFences::ForgetOldest() {
+  while (fences_.size() > fences_max_ + spared_) {
+    const auto oldest = by_change_.upper_bound(spared_up_to_);
+    const PartitionLog* const log = logs_ == nullptr ? nullptr : logs_->Find(oldest->second.first);
+    if (log != nullptr && log->topic_id() == oldest->second.second) {
+      spared_up_to_ = oldest->first;
+      ++spared_;
+    } else {
+      fences_.erase(by_change_.extract(oldest).mapped());
+    }
+  }
+}
 
-absl::Status ReplicaFences::Save(bool sync) {
-  if (!NeedsSave(sync)) return absl::OkStatus();
+absl::Status ReplicaFences::Save() {
+  if (!NeedsSave()) return absl::OkStatus();
   absl::Status failed;
   bool has_saved = false;
   for (Journal& journal : journals_) {
-    const absl::Status written = Write(journal, sync);
+    const absl::Status written = Write(journal);
     journal.is_complete = written.ok();
     has_saved |= written.ok();
-    failed.Update(written);
+    if (failed.ok() || absl::IsResourceExhausted(written)) failed = written;
   }
   if (!has_saved) return failed;
   saved_ = changes_;
-  if (sync) synced_ = changes_;
   return absl::OkStatus();
 }
 
-absl::Status ReplicaFences::Write(Journal& journal, bool sync) {
+absl::Status ReplicaFences::Write(Journal& journal) {
   const std::vector<std::filesystem::path> online = logs_->online_directories();
   if (std::ranges::find(online, journal.log_dir) == online.end())
     return absl::UnavailableError(absl::StrCat(journal.log_dir.native(), " is offline"));
@@ -136,7 +181,7 @@ absl::Status ReplicaFences::Write(Journal& journal, bool sync) {
   }
   FileIo& io = logs_->io(journal.log_dir);
   const std::filesystem::path path = journal.log_dir / kFile;
-  return appends ? AppendFenceLines(io, path, lines, sync) : ReplaceFile(io, path, lines);
+  return appends ? AppendFenceLines(io, path, lines) : ReplaceFile(io, path, lines);
 }
 
 }  // namespace slipstream

@@ -1,5 +1,5 @@
-// Remembers the epochs and the topic id of each replica that was stopped or deleted. Without that a late state would
-// make this broker lead an empty log, and confirm records that the real leader never gets.
+// Remembers the newest epochs of each replica, by topic id, also after it was deleted. Without that a late state would
+// make this broker confirm records that the real leader never gets, and a late removal would delete a newer replica.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,10 +21,16 @@ namespace slipstream {
 
 // The newest state of a replica that this broker has heard of.
 struct ReplicaFence {
-  LeaderEpoch leader_epoch;
+  LeaderEpoch leader_epoch = {};
   int32_t partition_epoch = -1;
-  bool is_removed = false;  // that state itself gives this broker no role any more
+  bool is_removed = false;                     // that state itself gives this broker no role any more
+  std::optional<LeaderEpoch> deleted_in = {};  // the leader epoch of the replica's last deletion
+  Uuid rival_of = {};                          // a state was refused, because the partition had this topic id here
 
+  // The leader epoch counts first: a controller may begin the partition epochs again when it restarts.
+  bool IsNewerThan(LeaderEpoch leader, int32_t partition) const {
+    return std::pair(leader_epoch, partition_epoch) > std::pair(leader, partition);
+  }
   bool operator==(const ReplicaFence&) const = default;
 };
 
@@ -34,23 +41,27 @@ bool FencesOut(const ReplicaFence& fence, const AssignedPartition& state, Broker
 class ReplicaFences {
  public:
   // In each log dir: one line for each change, with a CRC. Kafka ignores the file.
-  static constexpr char kFile[] = "slipstream-removed-replicas";
-  static constexpr size_t kFencesMax = 100'000;  // beyond it the oldest are forgotten
+  static constexpr char kFile[] = "slipstream-replica-epochs";
+  static constexpr size_t kFencesMax = 100'000;  // of replicas without a log; beyond it the oldest are forgotten
 
   // Keeps the fences in memory only.
   explicit ReplicaFences(size_t fences_max = kFencesMax) : fences_max_(fences_max) {}
-  // Reads the files of all online log dirs. Skips damaged lines, such as one that a crash has torn. `logs` outlives the
-  // last Save. Blocking.
+  // Reads the files of all online log dirs, and writes them again without damaged lines. `logs` outlives the last Raise
+  // and Save. Blocking.
   static absl::StatusOr<std::shared_ptr<ReplicaFences>> Open(LogManager& logs, size_t fences_max = kFencesMax);
+  // Returns a line for the user about each file in which Open has found damage.
+  const std::vector<std::string>& damage() const { return damage_; }
 
   const ReplicaFence* Find(const TopicPartition& partition, const Uuid& topic_id) const;  // nullptr: there is none
+  // Returns a topic id that was refused because of `own`, and has not been deleted since.
+  std::optional<Uuid> FindRival(const TopicPartition& partition, const Uuid& own) const;
   // Takes effect at once, and never lowers a fence.
   void Raise(const TopicPartition& partition, const Uuid& topic_id, const ReplicaFence& fence);
 
-  // Writes what was raised to the log dirs. With `sync` it also survives a power cut. Succeeds if one log dir has all
-  // fences; after an error the next call tries again. Blocking.
-  absl::Status Save(bool sync);
-  bool NeedsSave(bool sync) const;
+  // Appends what was raised to the file of each log dir, and syncs it. Succeeds if one log dir has all fences; after an
+  // error the next call tries again. kResourceExhausted: a log dir is full. Blocking.
+  absl::Status Save();
+  bool NeedsSave() const { return !journals_.empty() && saved_ < changes_; }
 
  private:
   using Key = std::pair<TopicPartition, Uuid>;
@@ -64,15 +75,19 @@ class ReplicaFences {
     bool is_complete = false;  // it has all changes up to `saved_`, and ends with a whole line
   };
 
+  void ForgetOldest();
   absl::Status Read(Journal& journal);
-  absl::Status Write(Journal& journal, bool sync);
+  absl::Status Write(Journal& journal);
 
   const size_t fences_max_;
   LogManager* logs_ = nullptr;
   std::vector<Journal> journals_;
+  std::vector<std::string> damage_;
   std::map<Key, Entry> fences_;
   std::map<uint64_t, Key> by_change_;
-  uint64_t changes_ = 0, saved_ = 0, synced_ = 0;  // how many there were, and how far the files have them
+  uint64_t changes_ = 0, saved_ = 0;  // how many there were, and how far the files have them
+  uint64_t spared_up_to_ = 0;         // ForgetOldest has found a log for each fence up to this change
+  size_t spared_ = 0;                 // the number of these fences
 };
 
 }  // namespace slipstream

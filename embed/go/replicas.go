@@ -15,7 +15,7 @@ type Options struct {
 	BrokerID   int32
 	ClusterID  string
 	LogDir     string // or several, with commas
-	Listen     string // IP:PORT where followers fetch
+	Listen     string // HOST:PORT where followers fetch
 	Properties string // the text of a properties file
 
 	OnNotice           func(Notice) // may be nil

@@ -45,9 +45,9 @@ class RecordReader::Engine {
           SLIP_RETURN_IF_ERROR(batches_.status());
           return nullptr;
         }
+        if (!batches_.batch().CrcValid()) return Locate(absl::DataLossError("wrong CRC"));  // it covers the flags too
       } while (IsSkipped(batches_.batch()));
       const RecordBatchView batch = batches_.batch();
-      if (!batch.CrcValid()) return Locate(absl::DataLossError("wrong CRC"));
       const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, kPlainBytesMax, plain_);
       SLIP_RETURN_IF_ERROR(Locate(plain.status()));
       records_.emplace(batch, *plain);

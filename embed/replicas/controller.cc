@@ -1,6 +1,7 @@
 #include "slipstream/controller.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "controller/elections.h"
 #include "controller/eligible_replicas.h"
@@ -12,6 +13,10 @@ namespace {
 bool Has(const std::vector<int32_t>& brokers, int32_t broker) {
   return std::ranges::find(brokers, broker) != brokers.end();
 }
+
+// Returns true if a decision, which raises an epoch by up to 2, could make it wrap.
+bool IsExhausted(int32_t epoch) { return epoch > std::numeric_limits<int32_t>::max() - 2; }
+bool IsExhausted(const State& state) { return IsExhausted(std::max(state.leader_epoch, state.partition_epoch)); }
 
 std::vector<BrokerId> ToIds(const std::vector<int32_t>& brokers) {
   std::vector<BrokerId> ids;
@@ -70,6 +75,7 @@ State WithIsr(const State& state, const std::vector<int32_t>& isr) {
 // `candidates`: the preferred one first.
 std::optional<State> ElectOneOf(const std::vector<int32_t>& candidates, Election election, const State& state,
                                 const Brokers& alive, const Logs& logs = {}) {
+  if (IsExhausted(state)) return std::nullopt;
   const std::optional<Leadership> after =
       Elect(election, NameOf(state), ToIds(candidates), LeadershipOf(state), ContextOf(state, alive, logs));
   return after ? std::optional(With(state, *after)) : std::nullopt;
@@ -103,18 +109,19 @@ std::optional<State> Create(const Replicas::Partition& partition, const Replicas
 
 std::optional<State> CreateFromCopy(const Replicas::Stored& copy, int32_t broker,
                                     const std::vector<int32_t>& replicas) {
-  if (!Has(replicas, broker)) return std::nullopt;
-  const int32_t last_epoch = copy.epoch_starts.empty() ? -1 : copy.epoch_starts.rbegin()->first;
+  const int32_t last_epoch =
+      std::max(copy.epoch_starts.empty() ? -1 : copy.epoch_starts.rbegin()->first, copy.leader_epoch);
+  if (!Has(replicas, broker) || IsExhausted(last_epoch)) return std::nullopt;
   return State{.partition = copy.partition,
                .topic_id = copy.topic_id,
                .replicas = replicas,
                .isr = {broker},
                .leader = broker,
-               .leader_epoch = std::max(last_epoch, copy.leader_epoch) + 1};
+               .leader_epoch = last_epoch + 1};
 }
 
 std::optional<State> SetMinIsr(const State& state, int32_t min_isr) {
-  if (state.min_isr == min_isr) return std::nullopt;
+  if (state.min_isr == min_isr || IsExhausted(state)) return std::nullopt;
   State next = state;
   next.min_isr = min_isr;
   ++next.partition_epoch;
@@ -138,6 +145,7 @@ std::vector<std::vector<int32_t>> SpreadReplicasAfter(const Brokers& brokers, in
 
 std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive) {
   if (change.leader_epoch != state.leader_epoch || change.partition_epoch != state.partition_epoch) return std::nullopt;
+  if (IsExhausted(state)) return std::nullopt;
   const auto may_join = [&](int32_t broker) { return Has(state.replicas, broker) && alive.contains(broker); };
   State next = state;
   ++next.partition_epoch;
@@ -157,7 +165,7 @@ std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& ch
 }
 
 std::optional<State> BrokerDied(const State& state, int32_t broker, const Brokers& alive) {
-  if (!Has(state.replicas, broker)) return std::nullopt;
+  if (!Has(state.replicas, broker) || IsExhausted(state)) return std::nullopt;
   Brokers others = alive;
   others.erase(broker);
   State next = state;
@@ -176,7 +184,7 @@ std::optional<State> BrokerDied(const State& state, int32_t broker, const Broker
 }
 
 std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive, LastStop stop) {
-  if (!Has(state.replicas, broker)) return std::nullopt;
+  if (!Has(state.replicas, broker) || IsExhausted(state)) return std::nullopt;
   Brokers now = alive, others = alive;
   now.insert(broker);
   others.erase(broker);
@@ -216,7 +224,7 @@ std::optional<State> MoveLeader(const State& state, int32_t broker, const Broker
 
 std::optional<State> Reassign(const State& state, const std::vector<int32_t>& replicas, const Brokers& alive) {
   const bool is_valid = !replicas.empty() && Brokers(replicas.begin(), replicas.end()).size() == replicas.size();
-  if (!is_valid || state.replicas == replicas) return std::nullopt;
+  if (!is_valid || state.replicas == replicas || IsExhausted(state)) return std::nullopt;
   const bool all_are_in_sync = std::ranges::all_of(replicas, [&](int32_t broker) { return Has(state.isr, broker); });
   if (all_are_in_sync) return ChangeReplicas(state, replicas, alive);
   std::vector<int32_t> all = replicas;

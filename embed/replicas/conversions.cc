@@ -26,9 +26,8 @@ std::pair<Code, const char*> Explain(KafkaError error) {
     case KafkaError::kReplicaNotAvailable: return {Code::kUnavailable, "it changes its leader: try again"};
     case KafkaError::kInconsistentTopicId:
       return {Code::kRefused,
-              "this broker has a replica with another topic_id: its topic was created again, or belongs to another "
-              "cluster; "
-              "if nobody needs its records, delete that one first"};
+              "this broker knows another topic_id with this name: the topic was created again, or belongs to another "
+              "cluster; pass the last state of the deleted topic to Remove"};
     case KafkaError::kUnknownTopicOrPartition: return {Code::kNotFound, "this broker has no such replica"};
     case KafkaError::kNotLeaderOrFollower: return {Code::kNotLeader, "this broker does not lead it now"};
     case KafkaError::kNotEnoughReplicas: return {Code::kNotEnoughReplicas, "the ISR is below min.insync.replicas"};

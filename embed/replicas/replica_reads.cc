@@ -104,11 +104,13 @@ KafkaError ReplicaReads::CheckRole(const Replicas::ReadRequest& request, const T
   if (const KafkaError error = replicas_.CheckTopicId(partition, topic_id); error != KafkaError::kNone) return error;
   const bool needs_role = request.leader_epoch >= 0 || request.leader_only || !topic_id.IsZero();
   const auto replica = replicas_.replicas().find(partition);
-  if (replica == replicas_.replicas().end())
+  if (replica == replicas_.replicas().end()) {
+    if (replicas_.HasLeft(partition)) return KafkaError::kNotLeaderOrFollower;
     return needs_role ? KafkaError::kUnknownTopicOrPartition : KafkaError::kNone;
+  }
   const KafkaError error = CheckLeaderEpoch(LeaderEpoch{request.leader_epoch}, replica->second.state.leader_epoch);
   if (error != KafkaError::kNone) return error;
-  if (replica->second.is_stopped && (needs_role || !replica->second.state.HasReplica(replicas_.broker())))
+  if (replica->second.is_stopped && (needs_role || replicas_.HasLeft(partition)))
     return KafkaError::kNotLeaderOrFollower;
   if (!request.leader_only) return KafkaError::kNone;
   const HostedPartition* const led = broker_.catalog().FindPartition(partition);

@@ -71,6 +71,8 @@ absl::Status ReplicaShard::OpenBroker(const ReplicaShard* first) {
   broker_->catalog().ReleaseAll();                    // the embedder says what this broker leads
   if (first == nullptr) {
     SLIP_ASSIGN_OR_RETURN(settings_.replicas.fences, ReplicaFences::Open(broker_->logs()));
+    for (const std::string& line : settings_.replicas.fences->damage())
+      group_.notice({.kind = NoticeKind::kLogDir, .severity = NoticeSeverity::kWarning, .text = line});
   } else {
     settings_.replicas.fences = first->settings_.replicas.fences;
   }

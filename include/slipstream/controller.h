@@ -6,8 +6,8 @@
 //     if (next) StoreAndAnnounce(*next);  // first durably, then to Replicas::Become on each of its replicas
 //   }
 //
-// Each function returns the next state of a partition, or nullopt if nothing changes. `alive`: the ids of the brokers
-// that can lead now.
+// Each function returns the next state of a partition, or nullopt if nothing changes or an epoch is about to pass
+// INT32_MAX. `alive`: the ids of the brokers that can lead now.
 //
 // The in-sync replicas (ISR) have all records that were acknowledged with Acks::kAll. So have the eligible replicas
 // (KIP-966), which left an ISR that then was too small to acknowledge more. One of these leads. A broker that has not

@@ -50,8 +50,8 @@ class Replicas final : public ReplicasOptions {
   Status SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs);
 
   // Becomes the leader or a follower of a partition, and returns when it is one. Creates the log if there is none. A
-  // follower truncates what its leader does not have. kStale: this broker has had a newer state already.
-  // A state without this broker ends its role, and keeps its log; kNotFound: it has none.
+  // follower truncates what its leader does not have. kStale: this broker has had a newer state, also before a
+  // restart. A state without this broker ends its role, and keeps its log; kNotFound: it has none.
   Status Become(const State& state);
   // As Become, for many partitions at once. Returns a status for each; one that fails does not stop the others.
   std::vector<Status> BecomeAll(const std::vector<State>& states);

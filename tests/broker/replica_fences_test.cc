@@ -25,7 +25,7 @@ class ReplicaFencesTest : public ::testing::Test {
   void Open(size_t fences_max = 100) { fences_ = *ReplicaFences::Open(*logs_, fences_max); }
   absl::Status Raise(int32_t partition, int32_t partition_epoch) {
     fences_->Raise({"t", partition}, kId, {LeaderEpoch{1}, partition_epoch});
-    return fences_->Save(/*sync=*/false);
+    return fences_->Save();
   }
   int32_t EpochOf(int32_t partition) const {
     const ReplicaFence* const fence = fences_->Find({"t", partition}, kId);
@@ -50,10 +50,12 @@ TEST_F(ReplicaFencesTest, OneLogDirIsEnoughAndNoFenceFalls) {
 TEST_F(ReplicaFencesTest, ATornLineCostsNoOtherFence) {
   EXPECT_TRUE(Raise(0, 4).ok());
   for (const char* log_dir : {"a", "b"})
-    std::ofstream(FileIn(log_dir), std::ios::app) << "t 0 " << kId.ToString() << " 1 99 known 12";
+    std::ofstream(FileIn(log_dir), std::ios::app) << "t 0 " << kId.ToString() << " 1 99 known - - 12";
   Open();
+  EXPECT_EQ(fences_->damage().size(), 2U);
   EXPECT_TRUE(Raise(1, 5).ok());
   Open();
+  EXPECT_TRUE(fences_->damage().empty());
   EXPECT_EQ(std::pair(EpochOf(0), EpochOf(1)), std::pair(4, 5));
 }
 
@@ -62,17 +64,18 @@ TEST_F(ReplicaFencesTest, AFullDiskDelaysAFence) {
   EXPECT_FALSE(Raise(0, 4).ok());
   EXPECT_EQ(EpochOf(0), 4);
   io_.before_write = nullptr;
-  EXPECT_TRUE(fences_->Save(/*sync=*/true).ok());
+  EXPECT_TRUE(fences_->Save().ok());
   Open();
   EXPECT_EQ(EpochOf(0), 4);
 }
 
-TEST_F(ReplicaFencesTest, TheOldestFencesAreForgotten) {
+TEST_F(ReplicaFencesTest, TheOldestFencesWithoutALogAreForgotten) {
+  ASSERT_TRUE(logs_->GetOrCreate({"t", 0}, kId).ok());
   Open(/*fences_max=*/2);
   for (int32_t partition = 0; partition < 3000; ++partition) ASSERT_TRUE(Raise(partition, 4).ok());
   EXPECT_LT(std::filesystem::file_size(FileIn("a")), 60'000U);
   Open(/*fences_max=*/2);
-  EXPECT_EQ(std::tuple(EpochOf(2997), EpochOf(2998), EpochOf(2999)), std::tuple(-1, 4, 4));
+  EXPECT_EQ(std::tuple(EpochOf(0), EpochOf(2997), EpochOf(2998), EpochOf(2999)), std::tuple(4, -1, 4, 4));
 }
 
 }  // namespace

@@ -76,6 +76,7 @@ class ReplicaManagerTest : public ::testing::Test {
     replicas.leads_alone = [this](const std::string&) { return leads_alone_; };
     replicas.may_join_isr = [this](BrokerId broker) { return !refused_.contains(broker); };
     replicas.queue = queue_.get();
+    if (stores_fences_) replicas.fences = *ReplicaFences::Open(*logs_);
     replicas_ =
         std::make_unique<ReplicaManager>(context_, replicas, *logs_, *catalog_, controller_, [](const std::string&) {});
   }
@@ -113,6 +114,7 @@ class ReplicaManagerTest : public ::testing::Test {
   FakeController controller_;
   std::map<BrokerId, int64_t> registration_epochs_;
   bool leads_alone_ = false;
+  bool stores_fences_ = false;
   std::chrono::milliseconds replica_lag_max_{30'000};
   std::set<BrokerId> refused_;
   std::unique_ptr<LogManager> logs_;
@@ -304,6 +306,23 @@ TEST_F(ReplicaManagerTest, AnAppendEndsBeforeNewLogsAreThere) {
     EXPECT_THAT(result->changed, Each(KafkaError::kNone));
     const std::filesystem::path epochs = logs_->Find({"t", next - 1})->directory() / "leader-epoch-checkpoint";
     EXPECT_EQ(LeaderEpochCache::Load(SystemFileIo(), epochs)->latest_epoch(), LeaderEpoch{4});
+  }
+}
+
+TEST_F(ReplicaManagerTest, OnlyAFullDiskLetsALogGoBeforeItsFence) {
+  Close();
+  stores_fences_ = true;
+  Open();
+  int32_t index = 0;
+  for (const absl::Status& error : {absl::ResourceExhaustedError("no space left"), absl::PermissionDeniedError("no")}) {
+    io_.before_write = [&](const std::filesystem::path& path) {
+      return path.filename().native().starts_with(ReplicaFences::kFile) ? error : absl::OkStatus();
+    };
+    const AssignedPartition state = State(index++, kOwnId, 3, 3);
+    EXPECT_THAT(Become({state}), ElementsAre(KafkaError::kNone));
+    Apply({.stopped = {{state.partition, LeaderEpoch{-1}, /*delete_records=*/true}}});
+    EXPECT_EQ(logs_->Find(state.partition) == nullptr, absl::IsResourceExhausted(error));
+    io_.before_write = nullptr;
   }
 }
 

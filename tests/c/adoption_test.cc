@@ -74,7 +74,9 @@ TEST_F(CAdoption, ReplicasKeepOffsetsTransactionsSettingsAndGroups) {
   const slipstream_source_topic& topic = *source->topics[0];
   const slipstream_group_offset& committed = *source->offsets[0];
   EXPECT_EQ(topic.partitions, 1);
-  EXPECT_STREQ(topic.properties, "max.message.bytes=500\nretention.bytes=-1\nretention.ms=604800000\n");
+  EXPECT_STREQ(
+      topic.properties,
+      "flush.ms=1\nmax.message.bytes=500\nmin.insync.replicas=1\nretention.bytes=-1\nretention.ms=604800000\n");
   EXPECT_STREQ(committed.group, "billing");
   EXPECT_STREQ(committed.metadata, "note");
 

@@ -165,6 +165,19 @@ TEST(ControllerTest, OnlyALivingInSyncReplicaTakesOver) {
   EXPECT_EQ(Print(MoveLeader(state, 2, {1, 3})), "nothing");
 }
 
+TEST(ControllerTest, NoEpochWraps) {
+  const Brokers alive{1, 2, 3};
+  for (const auto epoch : {&State::leader_epoch, &State::partition_epoch}) {
+    State state = Of({1, 2}, {1, 2}, 1);
+    state.*epoch = INT32_MAX;
+    const Replicas::IsrChange change{state.partition, state.leader_epoch, state.partition_epoch, {1}};
+    for (const std::optional<State>& next :
+         {MoveLeader(state, 2, alive), BrokerDied(state, 1, alive), BrokerStarted(state, 2, alive), SetMinIsr(state, 2),
+          AcceptIsr(state, change, alive), Reassign(state, {3}, alive)})
+      EXPECT_EQ(Print(next), "nothing");
+  }
+}
+
 TEST(ControllerTest, ReassignsInTwoSteps) {
   const Brokers alive{1, 2, 3, 4};
   std::optional<State> state = Reassign(Of({1, 2}, {1, 2}, 1), {3, 4}, alive);

@@ -130,6 +130,18 @@ TEST(RecordReaderTest, EndsAtCorruptBytesAndNamesTheOffset) {
   EXPECT_FALSE(reader.Next(record));
 }
 
+TEST(RecordReaderTest, NoFlippedBitHidesABatch) {
+  const std::vector<std::byte> batch = BatchAt(0, {"a"});
+  constexpr size_t kCrcPosition = 17;
+  for (size_t bit = 8 * kCrcPosition; bit < 8 * batch.size(); ++bit) {
+    std::vector<std::byte> flipped = batch;
+    flipped[bit / 8] ^= std::byte{1} << bit % 8;
+    RecordReader reader(flipped);
+    EXPECT_THAT(ReadAll(reader), IsEmpty());
+    EXPECT_NE(reader.error(), "") << bit;
+  }
+}
+
 TEST(RecordReaderTest, ReadsNothingOfNothing) {
   RecordReader reader({});
   EXPECT_THAT(ReadAll(reader), IsEmpty());

@@ -1,4 +1,5 @@
 // Replicas that leave a broker, and the states, removals and requests that come after that.
+#include <fstream>
 #include <future>
 #include <vector>
 
@@ -17,6 +18,18 @@ class EmbeddedRemovalTest : public EmbeddedBrokers {
   }
   Replicas::State MovedAway() const { return {state_.partition, state_.topic_id, {2}, {2}, 2, 4, 7}; }
   Replicas::State CreatedAgain() const { return {state_.partition, {2}, {1}, {1}, 1, 0, 0}; }
+  // Opens broker 1, which adds the texts of its warnings and errors to `complaints_`.
+  void OpenWatched() {
+    Replicas::Options options = OptionsOf(1);
+    options.on_event = [complaints = complaints_](const Replicas::Event& event) {
+      if (event.severity != Replicas::Event::Severity::kInfo && event.trouble != "no-leader") *complaints += event.text;
+    };
+    Open(options);
+  }
+  std::string CloseAndTakeComplaints() {
+    EXPECT_THAT(broker(1).Close(), Succeeds());
+    return std::exchange(*complaints_, "");
+  }
   std::future<ReadResult> StartWaitingRead() {
     auto read = StartRead(1, {.offset = 1, .wait = std::chrono::milliseconds::max()});
     EXPECT_TRUE(Eventually([&] { return broker(1).counters().waiting_reads == 1; }));
@@ -28,6 +41,8 @@ class EmbeddedRemovalTest : public EmbeddedBrokers {
             [this] { return broker(1).Remove(state_); }, [this] { return broker(1).Remove(MovedAway()); },
             [this] { return broker(1).Become(MovedAway()); }};
   }
+
+  const std::shared_ptr<std::string> complaints_ = std::make_shared<std::string>();
 };
 
 TEST_F(EmbeddedRemovalTest, NoLateStateBringsAReplicaBack) {
@@ -48,6 +63,87 @@ TEST_F(EmbeddedRemovalTest, NoLateStateBringsAReplicaBack) {
       EXPECT_THAT(broker(1).Become({state_.partition, {1}, {2, 1}, {2}, 2, 4, 8}), Succeeds());
     }
   }
+}
+
+TEST_F(EmbeddedRemovalTest, NoLateCallChangesAnything) {
+  using State = Replicas::State;
+  const State leading{{}, {1}, {1, 2}, {1}, 1, 3, 5}, elsewhere{{}, {1}, {2}, {2}, 2, 3, 6};
+  const std::vector<State> newest = {{{}, {1}, {1, 2}, {1, 2}, 1, 3, 7},  // only the ISR has changed
+                                     {{}, {1}, {1, 2}, {1, 2}, 1, 4, 7},
+                                     {{}, {1}, {2, 1}, {1, 2}, 2, 4, 7},
+                                     {{}, {1}, {2}, {2}, 2, 4, 7}};
+  const auto here = [this](State state) {
+    state.partition = state_.partition;
+    return state;
+  };
+  const std::vector<std::function<Status()>> late_calls = {
+      [&] { return broker(1).Become(here(leading)); }, [&] { return broker(1).Become(here(elsewhere)); },
+      [&] { return broker(1).Remove(here(leading)); }, [&] { return broker(1).Remove(here(elsewhere)); }};
+  OpenWatched();
+  for (const bool restarts : {false, true}) {
+    for (const bool has_led : {false, true}) {
+      for (const State& state : newest) {
+        ++state_.partition.index;
+        SCOPED_TRACE(testing::Message() << "partition " << state_.partition.index);
+        if (has_led) LeadAlone(state_.partition.index);
+        const Code taken = broker(1).Become(here(state)).code;
+        const size_t logs = broker(1).stored().size();
+        if (restarts) OpenWatched();
+        for (const auto& call : late_calls) EXPECT_EQ(call().code, Code::kStale);
+        EXPECT_EQ(broker(1).stored().size(), logs);
+        EXPECT_EQ(Read(1).ok(), state.replicas.size() > 1);
+        EXPECT_EQ(broker(1).Become(here(state)).code, taken);
+      }
+    }
+  }
+  EXPECT_EQ(CloseAndTakeComplaints(), "");
+}
+
+TEST_F(EmbeddedRemovalTest, ANewLeaderEpochMayBeginThePartitionEpochsAgain) {
+  Open(1);
+  LeadAlone();
+  Open(1);
+  EXPECT_THAT(broker(1).Become({state_.partition, {1}, {1, 2}, {1}, 1, 4, 0}), Succeeds());
+}
+
+TEST_F(EmbeddedRemovalTest, TwoTopicIdsAreContestedUntilOneIsRemoved) {
+  const auto is_contested = FailsWith(Code::kRefused, KafkaError::kInconsistentTopicId);
+  OpenWatched();
+  state_.isr = {1};
+  for (const bool restarts : {false, true}) {
+    for (const bool own_is_removed : {false, true}) {
+      SCOPED_TRACE(testing::Message() << "restart " << restarts << ", own is removed " << own_is_removed);
+      state_.partition.topic += "x";
+      Announce({1});
+      EXPECT_THAT(broker(1).Become(CreatedAgain()), is_contested);
+      if (restarts) OpenWatched();
+      EXPECT_THAT(Read(1), is_contested);
+      Announce({1});
+      EXPECT_THAT(Append(1, BatchOf("b")), is_contested);
+      EXPECT_THAT(broker(1).Remove(own_is_removed ? state_ : CreatedAgain()), Succeeds());
+      if (own_is_removed) {
+        EXPECT_THAT(broker(1).Become(CreatedAgain()), Succeeds());
+      }
+      EXPECT_EQ(broker(1).Become(own_is_removed ? state_ : CreatedAgain()).code, Code::kStale);
+      EXPECT_THAT(Append(1, BatchOf("c")), Succeeds());
+      EXPECT_EQ(ValuesOf(Read(1).records.batches), "c");
+      EXPECT_EQ(broker(1).counters().failed_replicas, 0);
+    }
+  }
+  EXPECT_THAT(CloseAndTakeComplaints(),
+              testing::ContainsRegex("id AQAAAAAAAAAAAAAAAAAAAA .* id AgAAAAAAAAAAAAAAAAAAAA.* Remove"));
+}
+
+TEST_F(EmbeddedRemovalTest, ANoticeNamesADamagedFileOfEpochs) {
+  Open(1);
+  LeadAlone();
+  std::ofstream(OptionsOf(1).log_dirs[0] / "slipstream-replica-epochs") << "garbage";
+  OpenWatched();
+  --state_.leader_epoch;
+  EXPECT_EQ(broker(1).Become(state_).code, Code::kStale) << "the log has its leader epoch too";
+  const std::string complaints = CloseAndTakeComplaints();
+  EXPECT_THAT(complaints, testing::HasSubstr("slipstream-replica-epochs is damaged in 1 line"));
+  EXPECT_THAT(complaints, testing::Not(testing::HasSubstr("move its directory")));
 }
 
 TEST_F(EmbeddedRemovalTest, EachEndingEndsAReadThatWaits) {

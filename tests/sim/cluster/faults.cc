@@ -235,18 +235,22 @@ void Faults::NoteStates(const ControllerContext& context) {
   }
 }
 
-// Later states may be meant for an earlier process, which had records that this one has lost.
+// The node's current state may be meant for an earlier process, which had records that this one has lost.
 void Faults::SendLateState(Node& node) {
+  if (node.process == nullptr) return;
+  node.process->NoteEpochs(heard_[node.number]);
   const auto partition = static_cast<int32_t>(random_.Below(static_cast<uint64_t>(options_.partitions)));
-  const LeaderEpoch newest = checks_.LedBeforeDeletion(partition, node.number);
+  const LeaderEpoch deleted = checks_.LedBeforeDeletion(partition, node.number);
+  const LeaderEpoch heard = heard_[node.number][partition];
   std::vector<const AssignedPartition*> late;
   for (const AssignedPartition& state : states_[partition])
-    if (state.leader_epoch <= newest && state.HasReplica(BrokerId{node.number})) late.push_back(&state);
-  if (late.empty() || node.process == nullptr) return;
-  const AssignedPartition& state = *random_.Pick(late);
+    if (state.leader_epoch < heard || (state.leader_epoch <= deleted && state.HasReplica(BrokerId{node.number})))
+      late.push_back(&state);
+  if (late.empty()) return;
+  const AssignedPartition& state = random_.Chance({1, 2}) ? *late.back() : *random_.Pick(late);
   trace_.Tell("node ", node.number, " gets ", state.partition.ToString(), " of partition epoch ", state.partition_epoch,
               " late");
-  node.process->TakeState(state);
+  node.process->TakeState(state, /*is_outdated=*/state.leader_epoch < heard);
 }
 
 // From one other node or client, or from all; sometimes one way only.

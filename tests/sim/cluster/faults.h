@@ -68,6 +68,7 @@ class Faults {
   std::map<TopicPartition, BrokerId> leaders_;            // likewise
   std::map<int32_t, std::set<int32_t>> proposing_;        // by node: the partitions that wait for a decision on the ISR
   std::map<int32_t, std::vector<AssignedPartition>> states_;  // by partition: all that the controller has had
+  std::map<int32_t, std::map<int32_t, LeaderEpoch>> heard_;   // by node and partition: the newest, in any process
   bool healed_ = false;
 };
 

@@ -102,17 +102,45 @@ void Process::Serve(std::shared_ptr<PendingCall> call) {
   asio::co_spawn(io_, ServeCall(std::move(call)), RethrowException{});
 }
 
-void Process::TakeState(AssignedPartition state) {
-  asio::co_spawn(io_, ApplyState(std::move(state)), RethrowException{});
+void Process::TakeState(AssignedPartition state, bool is_outdated) {
+  asio::co_spawn(io_, ApplyState(std::move(state), is_outdated), RethrowException{});
 }
 
-asio::awaitable<void> Process::ApplyState(AssignedPartition state) {
+asio::awaitable<void> Process::ApplyState(AssignedPartition state, bool is_outdated) {
   ReplicaManager* const replicas = member_->replicas();
   if (over_ || is_stopping_ || replicas == nullptr) co_return;
   MetadataDelta delta;
   delta.controller_epoch = replicas->controller_epoch();
-  delta.changed.push_back(std::move(state));
-  (void)co_await replicas->Apply(std::move(delta));
+  const bool removes = !state.HasReplica(BrokerId{node_});
+  if (removes) {
+    delta.stopped.push_back({.partition = state.partition,
+                             .leader_epoch = state.leader_epoch,
+                             .delete_records = true,
+                             .topic_id = state.topic_id,
+                             .partition_epoch = state.partition_epoch});
+  } else {
+    delta.changed.push_back(state);
+  }
+  const DeltaResult result = co_await replicas->Apply(std::move(delta));
+  if (!is_outdated || result.error != KafkaError::kNone) co_return;
+  if ((removes ? result.stopped : result.changed).front() == KafkaError::kNone)
+    world_.trace.Report("INV-13",
+                        absl::StrCat("node ", node_, " accepts the outdated ", removes ? "removal" : "state", " of ",
+                                     state.partition.ToString(), " in epoch ", state.leader_epoch.value));
+}
+
+void Process::NoteEpochs(std::map<int32_t, LeaderEpoch>& heard) {
+  asio::co_spawn(io_, ReadEpochs(heard), RethrowException{});
+}
+
+asio::awaitable<void> Process::ReadEpochs(std::map<int32_t, LeaderEpoch>& heard) {
+  ReplicaManager* const replicas = member_->replicas();
+  if (over_ || is_stopping_ || replicas == nullptr) co_return;
+  co_await replicas->role_changes().Take();
+  const TurnRelease release(replicas->role_changes());
+  if (over_ || disk_->crashed()) co_return;
+  for (const auto& [partition, replica] : replicas->replicas())
+    heard[partition.partition] = std::max(heard[partition.partition], replica.state.leader_epoch);
 }
 
 asio::awaitable<void> Process::ServeCall(std::shared_ptr<PendingCall> call) {

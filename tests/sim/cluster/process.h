@@ -36,8 +36,11 @@ class Process {
   // Has the call served, and responds, unless the process ends before.
   void Serve(std::shared_ptr<PendingCall> call);
 
-  // Takes a state as a program of <slipstream/replicas.h> may: no broker epoch says which process it was meant for.
-  void TakeState(AssignedPartition state);
+  // Takes a state as a program of <slipstream/replicas.h> may: no broker epoch says which process it was meant for. A
+  // state without this broker comes as a removal. `is_outdated`: it is a violation unless the broker refuses it.
+  void TakeState(AssignedPartition state, bool is_outdated);
+  // Once no change is under way, raises `heard` to the leader epochs of the replicas, by partition.
+  void NoteEpochs(std::map<int32_t, LeaderEpoch>& heard);
 
   // Hands over what it leads and stops cleanly: ready_to_close() says when Close may follow.
   void StopCleanly();
@@ -62,7 +65,8 @@ class Process {
           const sim::Options& disk_options);
   absl::Status Open(const std::string& log_dir);
   asio::awaitable<void> Run();
-  asio::awaitable<void> ApplyState(AssignedPartition state);
+  asio::awaitable<void> ApplyState(AssignedPartition state, bool is_outdated);
+  asio::awaitable<void> ReadEpochs(std::map<int32_t, LeaderEpoch>& heard);
   asio::awaitable<void> ServeCall(std::shared_ptr<PendingCall> call);
 
   World& world_;
