@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [asan, tsan, mutants, sabotage, endurance, chaos, dns, jobs, fuzz, soak, chart, release]
+        part: [asan, tsan, mutants, sabotage, endurance, chaos, dns, jobs, fuzz, soak, chart, release, demo]
     container:
       image: debian:12
       # For io_uring, which Docker blocks by default, for the loop device of the soak run, and for the mounts in the tests of chart and release.

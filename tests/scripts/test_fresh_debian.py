@@ -1,4 +1,4 @@
-"""scripts/fresh-debian: what it says when it cannot work. CI runs the demo with it."""
+"""scripts/fresh-debian: what it says when it cannot work. scripts/test --long demo uses it."""
 
 import os
 import subprocess
