@@ -15,6 +15,7 @@ slipstream_python_test(mirror_groups 20 MODULES test_group_costs)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)
 slipstream_python_test(restore_proof 30 MODULES test_restore_proof)
 slipstream_python_test(restore_append 30 MODULES test_append)
+slipstream_python_test(restore_append_choice 30 MODULES test_append_choice LABELS all)
 slipstream_python_test(mirror_direction 40 MODULES test_direction test_left_out)
 slipstream_python_test(copy_threads 15 MODULES test_threads)
 # The rules of a copy also hold where another thread moves its records.
