@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+from unittest import mock
 
 from harness import EXIT_DONE, EXIT_RUNTIME, KafkaTestCase
 from kafka_cluster import kafka_script
@@ -53,8 +54,9 @@ class DoctorTest(KafkaTestCase):
         self.driver.commit_offset("free", "billing", 4)
         lines = self.check(EXIT_DONE, "doctor", "--list", "-b", self.cluster.bootstrap, "-t", "free", "--format", "json").stdout.splitlines()
         size = sum(log.stat().st_size for log in self.cluster.data_dir(1).glob("free-0/*.log"))
-        self.assertEqual(list(map(json.loads, lines)), [{"type": "topic", "topic": "free", "partitions": 1, "offsets": 10, "bytes": size},
-                                                        {"type": "group", "group": "billing", "partitions": 1, "lag": 6}])
+        self.assertEqual(list(map(json.loads, lines)),
+                         [{"type": "topic", "time": mock.ANY, "topic": "free", "partitions": 1, "offsets": 10, "bytes": size},
+                          {"type": "group", "time": mock.ANY, "group": "billing", "partitions": 1, "lag": 6}])
         self.assertRegex(self.check(EXIT_DONE, "doctor", "-L", "-b", self.cluster.bootstrap).stdout,
                          r"(?s)topic +1 +10 [^\n]* free\n.* named\n.*group +1 +6 +billing\n")
 
