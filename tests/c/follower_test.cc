@@ -127,7 +127,8 @@ TEST_F(CFollower, WaitsUntilEventsAreFreed) {
   for (int i = 0; i < 30; ++i) source_.Append(BatchOf({value}));
   MUST(Start({.buffer_bytes = 1}));
   auto held = Next(SLIPSTREAM_EVENT_DELIVERY);
-  EXPECT_EQ(Next(SLIPSTREAM_EVENT_DELIVERY, 300), nullptr);
+  // A position without records holds no memory, and comes whenever the topic's settings become known.
+  while (const auto later = Next(SLIPSTREAM_EVENT_DELIVERY, 300)) ASSERT_EQ(later->delivery->length, 0);
   EXPECT_EQ(Progress().state, SLIPSTREAM_THROTTLED);
   const int64_t delivered = held->delivery->next_offset;
   EXPECT_LT(delivered, 10);

@@ -17,7 +17,7 @@ class EmbeddedRemovalTest : public EmbeddedBrokers {
     ASSERT_THAT(Append(1, BatchOf("a")), Succeeds());
   }
   Replicas::State MovedAway() const { return {state_.partition, state_.topic_id, {2}, {2}, 2, 4, 7}; }
-  Replicas::State CreatedAgain() const { return {state_.partition, {2}, {1}, {1}, 1, 0, 0}; }
+  Replicas::State CreatedAgain() const { return {state_.partition, {2, state_.topic_id[1]}, {1}, {1}, 1, 0, 0}; }
   // Opens broker 1, which adds the texts of its warnings and errors to `complaints_`.
   void OpenWatched() {
     Replicas::Options options = OptionsOf(1);
@@ -67,7 +67,8 @@ TEST_F(EmbeddedRemovalTest, NoLateStateBringsAReplicaBack) {
 
 TEST_F(EmbeddedRemovalTest, NoLateCallChangesAnything) {
   using State = Replicas::State;
-  const State leading{{}, {1}, {1, 2}, {1}, 1, 3, 5}, elsewhere{{}, {1}, {2}, {2}, 2, 3, 6};
+  const State leading{{}, {1}, {1, 2}, {1}, 1, 3, 5};
+  State elsewhere{{}, {1}, {2}, {2}, 2, 3, 6};
   const std::vector<State> newest = {{{}, {1}, {1, 2}, {1, 2}, 1, 3, 7},  // only the ISR has changed
                                      {{}, {1}, {1, 2}, {1, 2}, 1, 4, 7},
                                      {{}, {1}, {2, 1}, {1, 2}, 2, 4, 7},
@@ -85,6 +86,7 @@ TEST_F(EmbeddedRemovalTest, NoLateCallChangesAnything) {
       for (const State& state : newest) {
         ++state_.partition.index;
         SCOPED_TRACE(testing::Message() << "partition " << state_.partition.index);
+        elsewhere.leader_epoch = state.leader_epoch - 1;  // an epoch has one leader
         if (has_led) LeadAlone(state_.partition.index);
         const Code taken = broker(1).Become(here(state)).code;
         const size_t logs = broker(1).stored().size();
@@ -128,6 +130,7 @@ TEST_F(EmbeddedRemovalTest, TwoTopicIdsAreContestedUntilOneIsRemoved) {
       EXPECT_THAT(Append(1, BatchOf("c")), Succeeds());
       EXPECT_EQ(ValuesOf(Read(1).records.batches), "c");
       EXPECT_EQ(broker(1).counters().failed_replicas, 0);
+      ++state_.topic_id[1];  // each topic has its own ids
     }
   }
   EXPECT_THAT(CloseAndTakeComplaints(),
