@@ -88,7 +88,9 @@ TEST(CGuest, AChildOfForkKeepsNeitherPortNorLogDir) {
   EXPECT_THAT(address, ::testing::StartsWith("localhost:"));
   const pid_t child = ::fork();
   ASSERT_GE(child, 0);
-  while (child == 0) ::pause();
+  if (child == 0) {
+    for (;;) ::pause();
+  }
   slipstream_replicas_free(replicas);
   EXPECT_NO_THROW(slipstream_replicas_free(OpenIn(directory.path(), 1, "", address.c_str())));
   ::kill(child, SIGKILL);
