@@ -131,10 +131,12 @@ void ReplicaManager::RaiseFence(const StoppedReplica& stop) {
 
 void ReplicaManager::NoteState(const AssignedPartition& state, const Uuid& rival_of) {
   if (config_.fences == nullptr || state.topic_id.IsZero()) return;
+  // Without a replica here the state is refused, and the caller may correct it without raising its epochs.
+  const bool has_replica = replicas_.contains(state.partition) || logs_.Find(state.partition) != nullptr;
   config_.fences->Raise(state.partition, state.topic_id,
                         {.leader_epoch = state.leader_epoch,
                          .partition_epoch = state.partition_epoch,
-                         .is_removed = !state.HasReplica(config_.broker),
+                         .is_removed = has_replica && !state.HasReplica(config_.broker),
                          .rival_of = rival_of});
 }
 
