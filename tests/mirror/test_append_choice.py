@@ -5,11 +5,11 @@ import re
 import shlex
 import time
 
-from test_append import HOUR_MS, AppendTestCase, old
+from test_append import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, AppendTestCase, old
 from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 
 # isort: split
-from program_runs import EXIT_CANNOT_START, EXIT_DONE
+from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
 
 DELETE = "delete"
 # What happens between four restore points: nothing, a deletion of the topic, or (partition, new log start offset).
@@ -115,3 +115,86 @@ class ChoiceTest(AppendTestCase):
                 for _ in range(2):
                     self.append(*rename, "--from-offset", 0)
                     self.assertEqual(self.values(topic=f"copy{number}"), list("352468"))
+
+
+class CopiesTest(AppendTestCase):
+    """Offsets 0 to 19 are deleted, and an append gives them a second place from offset 40 on."""
+
+    def setUp(self):
+        super().setUp()
+        self.write(range(40))
+        self.back_up()
+        self.cut(20)
+        self.back_up()
+
+    def cut(self, start):
+        self.cluster.delete_records("orders", 0, start)
+
+    def check_once(self, *others):
+        self.assertEqual(sorted(self.values()), sorted([*others, *old(range(40))]))
+
+    def append_between_others_and_delete(self):
+        self.after_write(1, lambda: self.write_new("between"))
+        self.append(*SMALL_REQUESTS)
+        self.cluster.proxy.rules = {}
+        self.back_up()
+        self.create_again()
+
+    def test_a_deleted_topic_comes_back_without_its_originals(self):
+        self.append_between_others_and_delete()
+        for _ in range(2):
+            self.assertNotIn("twice", self.append("--from-offset", 0).stderr)
+            self.check_once("between", "new")
+
+    def test_originals_stay_out_after_their_copies_came_back(self):
+        self.append()
+        self.back_up()
+        self.create_again()
+        self.append("--last-deletion")
+        self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.check_once("new")
+
+    def test_a_range_without_the_copies_gets_the_originals(self):
+        self.append()
+        self.back_up()
+        self.create_again()
+        self.append("--to-offset", 5)
+        self.assertEqual(self.values(), ["new", *old(range(5))])
+        self.append("--from-offset", 0)
+        self.check_once("new")
+
+    def test_copies_that_cannot_be_traced_are_named(self):
+        self.append_between_others_and_delete()
+        self.assertRegex(self.append("--to-offset", 45, "--dry-run").stderr, "orders-0 may get records twice: .* offsets 0 to 19")
+
+    def test_copies_in_a_gap_are_left_out(self):
+        self.append()
+        self.cut(45)
+        self.back_up("--accept-gaps")
+        for _ in range(2):
+            self.append("--accept-gaps")
+            self.check_once()
+
+    def test_a_gap_adds_nothing_after_its_originals_came_back(self):
+        self.append()
+        self.cut(45)
+        self.append()
+        self.back_up("--accept-gaps")
+        self.append("--accept-gaps")
+        self.check_once()
+
+    def test_copies_from_another_backup_count(self):
+        self.append()
+        first, self.backup = self.backup, self.backup.with_name("second")
+        self.back_up()
+        self.cut(60)
+        self.append()
+        self.backup = first
+        self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.check_once()
+
+    def test_an_append_that_cannot_finish_names_the_way_out(self):
+        self.kill_after_write(1, "--append")
+        self.cut(45)
+        self.assertIn(NOTES_GROUP, self.append(expected=EXIT_RUNTIME).stderr)
+        self.assertIn(NOTES_GROUP, self.append("--from-offset", 0, expected=EXIT_CANNOT_START).stderr)

@@ -28,9 +28,10 @@ bool KnowsRecordsOf(const TopicAtMoment& newer, const TopicAtMoment& older) {
 
 class AppendChooser {
  public:
-  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier)
+  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier, StoredAppendNotes& stored_notes)
       : request_(request),
         earlier_(earlier),
+        stored_notes_(stored_notes),
         flags_(request.flags),
         has_range_(!RangeFlagsOf(flags_).empty()),
         lacking_(request, earlier) {}
@@ -187,7 +188,9 @@ class AppendChooser {
     return found == request_.in_use.partitions.end() ? Offset{0} : found->second.start;
   }
 
-  absl::Status Note(const Found& found) {
+  absl::Status Note(Found& found) {
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> warnings,
+                          KeepOnePlace(request_, earlier_, stored_notes_, found.span.moment, found.records));
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(found.span.moment));
     choice_.moment = &request_.SummaryOf(found.span.moment);
     choice_.since = &request_.SummaryOf(found.span.since);
@@ -209,6 +212,7 @@ class AppendChooser {
       if (request_.target.appends().contains(to)) note.append->earlier = request_.target.appends().at(to).AllAppends();
     }
     SLIP_ASSIGN_OR_RETURN(choice_.remarks, RemarkOnAppend(request_, earlier_, lacking_, found.span));
+    choice_.remarks.insert(choice_.remarks.end(), warnings.begin(), warnings.end());
     return absl::OkStatus();
   }
 
@@ -224,6 +228,7 @@ class AppendChooser {
 
   const AppendRequest& request_;
   const EarlierWrites& earlier_;
+  StoredAppendNotes& stored_notes_;
   const RestoreFlags& flags_;
   const bool has_range_;
   LackingRecords lacking_;
@@ -232,10 +237,12 @@ class AppendChooser {
 
 }  // namespace
 
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request) {
-  SLIP_ASSIGN_OR_RETURN(const EarlierWrites earlier,
-                        WithBackupExitCode(ReadEarlierWrites(request), ExitCode::kCannotStart));
-  return WithBackupExitCode(AppendChooser(request, earlier).Choose(), ExitCode::kCannotStart);
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredAppendNotes& stored_notes) {
+  SLIP_ASSIGN_OR_RETURN(EarlierWrites earlier, WithBackupExitCode(ReadEarlierWrites(request), ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<EarlierWrite> present,
+                        WithBackupExitCode(FindPresentCopies(request, earlier, stored_notes), ExitCode::kCannotStart));
+  earlier.all.insert(earlier.all.end(), present.begin(), present.end());
+  return WithBackupExitCode(AppendChooser(request, earlier, stored_notes).Choose(), ExitCode::kCannotStart);
 }
 
 }  // namespace slipstream

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tool/backup/append_request.h"
+#include "tool/backup/record_copies.h"
 
 namespace slipstream {
 
@@ -20,6 +21,6 @@ struct AppendChoice {
 };
 
 // An unfinished run with the same flags has decided. After a finished one, only records that were lost since are new.
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request);
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredAppendNotes& stored_notes);
 
 }  // namespace slipstream

@@ -45,6 +45,8 @@ class AppendRemarker {
     remarks_.push_back(absl::StrCat(parts...));
   }
 
+  bool Resumes() const { return earlier_.noted != nullptr && earlier_.noted->step == RestoreStep::kWriting; }
+
   bool HasGotOtherLife() const {
     const std::string own = request_.in_use.id.ToString(), chosen = request_.LifeOf(then_);
     return std::ranges::any_of(
@@ -75,8 +77,7 @@ class AppendRemarker {
 
   absl::Status RemarkOnLater() {
     if (!request_.HasIdsOfTarget(then_)) return absl::OkStatus();
-    if (earlier_.noted != nullptr && earlier_.noted->step == RestoreStep::kWriting &&
-        std::ranges::any_of(earlier_.own_notes, [&](const auto& each) {
+    if (Resumes() && std::ranges::any_of(earlier_.own_notes, [&](const auto& each) {
           return each.second.append->log_start < request_.in_use.partitions.at(each.first.partition).start;
         }))
       Say("topic ", topic_, " has deleted records since this append began; run the command again when it has finished");
@@ -97,6 +98,7 @@ class AppendRemarker {
       SLIP_ASSIGN_OR_RETURN(const bool has_some, HasLaterLacking(*last));
       if (has_some) {
         Say("later moments have further records that topic ", topic_, " lacks; to append them too, ",
+            Resumes() ? "finish this append and then " : "",
             request_.flags.at.empty() ? "give " + request_.AtFlagOf(*last) + " --from-offset 0" : "leave out --at");
         break;
       }

@@ -54,7 +54,9 @@ class EarlierWritesReader {
         backup_.FindPoint(note.point) == nullptr
             ? " from a moment that this backup lacks; finish it with its own backup, if that still has the moment"
             : absl::StrCat("; finish it first, from topic ", note.source_topic, " and with ",
-                           note.range_flags.empty() ? "no --at and no range" : note.range_flags)));
+                           note.range_flags.empty() ? "no --at and no range" : note.range_flags),
+        ". If it cannot finish, delete the topic's offsets in group ", kAppendNotesGroup,
+        "; the next append then duplicates what earlier ones wrote, unless you give a range"));
   }
 
   absl::Status ReadEarlierRestore(int32_t partition, const RestoreNote& note) {

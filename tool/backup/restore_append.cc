@@ -159,13 +159,14 @@ class ClusterAppendRun {
     std::set<std::string> topics;
     for (const auto& [from, to] : names) topics.insert(from);
     TopicMoments moments(backup_.catalog, backup_.history, std::move(topics));
+    StoredAppendNotes stored_notes;
     std::vector<std::string> remarks;
     for (const auto& [from, to] : names) {
       if (!in_use_.contains(to))
         return CannotStart(absl::NotFoundError(absl::StrCat(
             "the target has no topic ", to, "; restore it without --append, or leave it out with --exclude")));
       SLIP_ASSIGN_OR_RETURN(AppendChoice choice,
-                            ChooseAppend({backup_, moments, target_, from, in_use_.at(to), flags_}));
+                            ChooseAppend({backup_, moments, target_, from, in_use_.at(to), flags_}, stored_notes));
       remarks.insert(remarks.end(), choice.remarks.begin(), choice.remarks.end());
       if (choice.moment == nullptr) continue;
       if (HasWorkLeft(choice)) SLIP_RETURN_IF_ERROR(CannotStart(CheckTopic(in_use_.at(to), from, choice.described)));
@@ -306,8 +307,11 @@ class ClusterAppendRun {
     const absl::Status written = co_await append.Run(on_progress);
     SLIP_CO_RETURN_IF_ERROR(absl::IsAlreadyExists(written) ? CannotStart(written) : written);
     const ClusterRestoreTotals totals = append.Totals();
-    absl::Status result =
-        FailureOfPartitions(totals, "restore under another name with --topic-prefix, without --append");
+    absl::Status result = FailureOfPartitions(
+        totals,
+        absl::StrCat(
+            "restore under another name with --topic-prefix, without --append. Or delete the topic's offsets in group ",
+            kAppendNotesGroup, "; the next append then duplicates what earlier ones wrote, unless you give a range"));
     const char* outcome = "appended in part";
     if (result.ok()) {
       const absl::Status audited = co_await append.Audit();

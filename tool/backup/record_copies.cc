@@ -1,0 +1,257 @@
+#include "tool/backup/record_copies.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "backup/read/coordinator_state.h"
+#include "log/status.h"
+#include "tool/backup/restore_ranges.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+RecordSet CommonRecords(const RecordSet& one, const RecordSet& other) { return one.Without(one.Without(other)); }
+RecordSet RecordsFrom(Offset first) { return RecordSet(OffsetRange{first, Offset{INT64_MAX}}); }
+
+// One write, as a relation between originals and copies.
+struct CopyingWrite {
+  std::string into;  // the life that has the copies
+  int32_t partition = 0;
+  NotedWrite noted;
+  bool is_whole = false;  // it has copied each committed record of `noted` that this backup has
+  RecordSet copied = {};  // the originals that it has surely copied
+
+  RecordSet copies() const { return RecordSet(noted.at_target); }
+  bool has_each_offset() const { return noted.records.CountOffsets() == noted.count; }
+  bool has_no_others() const { return noted.at_target.to - noted.at_target.from == noted.count; }
+  bool is_one_to_one() const { return has_each_offset() && has_no_others(); }
+
+  // Both return the records that surely have their other place in `set`.
+  RecordSet OriginalsOf(const RecordSet& set) const {
+    if (is_one_to_one()) return Translate(set, /*to_copies=*/false);
+    return copies().Without(set).empty() ? copied : RecordSet();
+  }
+  RecordSet CopiesOf(const RecordSet& set) const {
+    if (is_one_to_one()) return Translate(set, /*to_copies=*/true);
+    return is_whole && has_no_others() && noted.records.Without(set).empty() ? copies() : RecordSet();
+  }
+
+  // Returns the records that may have their other place in `set`.
+  RecordSet Suspects(const RecordSet& set, bool to_copies) const {
+    if (is_one_to_one()) return Translate(set, to_copies);
+    if (CommonRecords(set, to_copies ? noted.records : copies()).empty()) return {};
+    return to_copies ? copies() : noted.records;
+  }
+
+  // REQUIRES: is_one_to_one().
+  RecordSet Translate(const RecordSet& set, bool to_copies) const {
+    RecordSet others;
+    Offset next = noted.at_target.from;
+    for (const RecordSet::Piece& piece : noted.records.pieces()) {
+      const OffsetRange there{next, next + (piece.offsets.to - piece.offsets.from)};
+      const int64_t shift = to_copies ? there.from - piece.offsets.from : piece.offsets.from - there.from;
+      const RecordSet part = set.Within(to_copies ? piece.offsets : there);
+      for (const RecordSet::Piece& each : part.pieces())
+        if (each.has_all && each.exceptions.empty())
+          others.Add({OffsetRange{each.offsets.from + shift, each.offsets.to + shift}});
+      next = there.to;
+    }
+    return others;
+  }
+};
+
+absl::StatusOr<GroupPositions> ReadStoredAppendNotes(const OpenedBackup& backup, const MomentSummary& moment) {
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, moment, PartitionRanges()));
+  SLIP_ASSIGN_OR_RETURN(OffsetsByGroup groups, ReadGroups(*backup.store, plan, TransactionLedger()));
+  return std::move(groups[kAppendNotesGroup]);
+}
+
+class CopyTracer {
+ public:
+  CopyTracer(const AppendRequest& request, const EarlierWrites& earlier, StoredAppendNotes& stored_notes)
+      : request_(request), stored_notes_(stored_notes), own_life_(request.in_use.id.ToString()) {
+    for (const auto& [to, note] : request.target.appends())
+      if (to.topic == request.in_use.name && request.in_use.partitions.contains(to.partition))
+        AddAppends(own_life_, to.partition, note);
+    for (const EarlierWrite& write : earlier.all)
+      if (write.restored_at) Add({own_life_, write.partition, write.noted});
+  }
+
+  absl::StatusOr<std::vector<EarlierWrite>> FindPresent() {
+    std::vector<EarlierWrite> present;
+    if (writes_.empty()) return present;
+    SLIP_RETURN_IF_ERROR(ReadLives());
+    std::map<std::pair<std::string, int32_t>, RecordSet> absent;  // by life and partition
+    const RecordSet all = RecordsFrom(Offset{0});
+    for (const auto& [number, log] : request_.in_use.partitions)
+      absent[{own_life_, number}] = all.Without(RecordsFrom(log.start));
+    const auto absent_of = [&](const std::string& life, int32_t partition) -> RecordSet& {
+      return absent.try_emplace(std::pair(life, partition), all).first->second;
+    };
+    for (bool has_changed = true; has_changed;) {
+      const auto before = absent;
+      for (const CopyingWrite& write : writes_) {
+        RecordSet& originals = absent_of(write.noted.life, write.partition);
+        RecordSet& copies = absent_of(write.into, write.partition);
+        originals = originals.Without(write.OriginalsOf(all.Without(copies)));
+        copies = copies.Without(write.CopiesOf(all.Without(originals)));
+      }
+      has_changed = absent != before;
+    }
+    for (const auto& [place, records] : absent)
+      if (records != all)
+        present.push_back({place.second, NotedWrite{.life = place.first, .records = all.Without(records)}});
+    return present;
+  }
+
+  absl::StatusOr<std::vector<std::string>> KeepOne(size_t moment, RecordSets& chosen) {
+    std::vector<std::string> warnings;
+    if (std::ranges::all_of(chosen, [](const auto& each) { return each.second.empty(); })) return warnings;
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
+    const std::string life = request_.LifeOf(*then);
+    SLIP_ASSIGN_OR_RETURN(const RecordSets stored, ReadLife(moment));
+    for (auto& [name, records] : chosen) {
+      // A place in a gap of the backup may have no record, so it never replaces another one.
+      for (const CopyingWrite& write : writes_) {
+        if (write.partition != name.partition || write.into != life || write.noted.life != life) continue;
+        records = records.Without(write.OriginalsOf(CommonRecords(records, stored.at(name))));
+        records = records.Without(write.CopiesOf(CommonRecords(records, stored.at(name))));
+      }
+      const RecordSet suspects = FindSuspects(life, name.partition, records);
+      if (suspects.empty()) continue;
+      warnings.push_back(absl::StrCat(
+          request_.in_use.name, "-", name.partition, " may get records twice: an earlier write has given those at ",
+          "offsets ", suspects.bounds().from.value, " to ", suspects.bounds().to.value - 1,
+          " of the backup a second place. To leave them out, choose others with --partition, --from-offset and "
+          "--to-offset"));
+    }
+    return warnings;
+  }
+
+ private:
+  void Add(CopyingWrite write) {
+    if (write.noted.count == 0 || write.copies().empty() || !request_.IsChosen(write.partition)) return;
+    if (write.has_each_offset()) {
+      write.is_whole = true;
+      write.copied = write.noted.records;
+    }
+    writes_.push_back(std::move(write));
+  }
+
+  void AddAppends(const std::string& into, int32_t partition, const RestoreNote& note) {
+    // Another backup may have had other gaps.
+    const bool is_of_this_backup = request_.backup.FindPoint(note.point) != nullptr;
+    const std::vector<NotedWrite> all = note.AllAppends();
+    for (size_t index = 0; index < all.size(); ++index) {
+      const bool has_ended = index < note.append->earlier.size() || note.step != RestoreStep::kWriting;
+      Add({into, partition, all[index], is_of_this_backup && has_ended && !all[index].has_unknown_hole});
+    }
+  }
+
+  // Reads the newest life first, since copies lie in the life of their originals or in a later one.
+  absl::Status ReadLives() {
+    SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
+                          request_.moments.FindLastWith(request_.topic, request_.backup.history.moments.size()));
+    const bool has_other_life =
+        std::ranges::any_of(writes_, [&](const CopyingWrite& write) { return write.noted.life != own_life_; });
+    while (last) {
+      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(*last));
+      if (has_other_life || request_.IsSameTopic(then)) SLIP_RETURN_IF_ERROR(ReadLife(*last).status());
+      SLIP_ASSIGN_OR_RETURN(last, request_.FindEarlierLife(*last));
+    }
+    return absl::OkStatus();
+  }
+
+  // Adds the appends into the moment's life. Returns what the backup has of it, if a write has copied from there.
+  absl::StatusOr<RecordSets> ReadLife(size_t moment) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
+    const std::string life = request_.LifeOf(*then);
+    if (life != own_life_ && !then->described.id.IsZero()) {
+      for (const auto& [to, position] : NotesAt(moment)) {
+        if (to.topic != request_.topic) continue;
+        const std::optional<RestoreNote> note = ParseRestoreNote(position.metadata);
+        if (note && note->append && note->target_topic_id == then->described.id) AddAppends(life, to.partition, *note);
+      }
+    }
+    if (std::ranges::none_of(writes_, [&](const CopyingWrite& write) { return write.noted.life == life; }))
+      return RecordSets();
+    SLIP_ASSIGN_OR_RETURN(RecordSets stored, FindStored(moment, *then));
+    for (CopyingWrite& write : writes_)
+      if (write.noted.life == life && write.is_whole && write.copied.empty())
+        write.copied = CommonRecords(write.noted.records, stored[{request_.topic, write.partition}]);
+    return stored;
+  }
+
+  // Damaged groups must not keep the records from coming back.
+  const GroupPositions& NotesAt(size_t moment) {
+    const auto [found, is_new] = stored_notes_.try_emplace(moment);
+    if (!is_new) return found->second;
+    absl::StatusOr<GroupPositions> read = ReadStoredAppendNotes(request_.backup, request_.SummaryOf(moment));
+    if (read.ok())
+      found->second = *std::move(read);
+    else
+      PrintTrouble(absl::StrCat("records that earlier appends wrote may be duplicated, since their notes in ",
+                                request_.AtFlagOf(moment), " cannot be read: ", read.status().message()));
+    return found->second;
+  }
+
+  absl::StatusOr<RecordSets> FindStored(size_t moment, const TopicAtMoment& then) const {
+    SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(moment));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, request_.At(first));
+    PartitionRanges ranges;
+    for (const auto& [number, mark] : then.marks)
+      ranges[{request_.topic, number}] = {LogStartAt(*oldest, number), mark.end};
+    SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(request_.backup, request_.SummaryOf(moment), ranges));
+    RecordSets stored;
+    for (const auto& [name, range] : ranges) {
+      RecordSet& records = stored[name] = RecordSet(range);
+      for (const OffsetRange& gap : plan.partitions.at(name).mark.gaps) records = records.Without(RecordSet(gap));
+    }
+    return stored;
+  }
+
+  // Returns the chosen records whose other place may be chosen too, or may have come back by another write.
+  RecordSet FindSuspects(const std::string& life, int32_t partition, const RecordSet& chosen) const {
+    RecordSet rest = chosen;
+    for (const CopyingWrite& write : writes_) {
+      if (write.partition != partition) continue;
+      const bool has_originals = write.noted.life == life, has_copies = write.into == life;
+      if (has_originals && has_copies) rest = rest.Without(write.Suspects(chosen, /*to_copies=*/false));
+      for (const CopyingWrite& other : writes_) {
+        if (&other == &write || other.partition != partition || other.into != own_life_ ||
+            other.noted.at_target.to <= request_.in_use.partitions.at(partition).start)
+          continue;
+        if (has_originals && other.noted.life == write.into)
+          rest = rest.Without(write.Suspects(other.noted.records, /*to_copies=*/false));
+        if (has_copies && other.noted.life == write.noted.life)
+          rest = rest.Without(write.Suspects(other.noted.records, /*to_copies=*/true));
+      }
+    }
+    return chosen.Without(rest);
+  }
+
+  const AppendRequest& request_;
+  StoredAppendNotes& stored_notes_;
+  const std::string own_life_;  // of the topic in use
+  std::vector<CopyingWrite> writes_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest& request, const EarlierWrites& earlier,
+                                                            StoredAppendNotes& stored_notes) {
+  return CopyTracer(request, earlier, stored_notes).FindPresent();
+}
+
+absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
+                                                      StoredAppendNotes& stored_notes, size_t moment,
+                                                      RecordSets& chosen) {
+  return CopyTracer(request, earlier, stored_notes).KeepOne(moment, chosen);
+}
+
+}  // namespace slipstream
