@@ -93,15 +93,14 @@ class CopyTracer {
     const auto absent_of = [&](const std::string& life, int32_t partition) -> RecordSet& {
       return absent.try_emplace(std::pair(life, partition), all).first->second;
     };
-    for (bool has_changed = true; has_changed;) {
-      const auto before = absent;
+    for (decltype(absent) before; before != absent;) {  // until nothing changes
+      before = absent;
       for (const CopyingWrite& write : writes_) {
         RecordSet& originals = absent_of(write.noted.life, write.partition);
         RecordSet& copies = absent_of(write.into, write.partition);
         originals = originals.Without(write.OriginalsOf(all.Without(copies)));
         copies = copies.Without(write.CopiesOf(all.Without(originals)));
       }
-      has_changed = absent != before;
     }
     for (const auto& [place, records] : absent)
       if (records != all)
