@@ -49,7 +49,9 @@ class ProbeTest(ProgramTestCase):
         wait_until(lambda: all(source in run.stderr[len(text):] for run, text in zip(runs, before, strict=True)), lambda: "\n".join(map(str, runs)))
         self.assertEqual(probes(), {(200, 200)})
         self.assertEqual(count_metric("slipstream_starting 0"), len(runs))
-        self.assertEqual({probe(address, "/status") for address in addresses}, {403})
+        self.assertEqual({probe(address, "/status") for address in addresses}, {200})
+        for path, status in ("/healthz", 200), ("/readyz", 200), ("/status", 403):
+            self.assertEqual({probe(address, path, "other.example") for address in addresses}, {status})
         for run in runs:
             self.assertEqual(run.terminate(), EXIT_DONE, run)
 
