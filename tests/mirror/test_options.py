@@ -56,7 +56,8 @@ class MirrorOptionsTest(ProgramTestCase):
 
     def test_mirrors_with_the_same_file_share_the_work(self):
         target = self.lead("shared")
-        runs = [self.start("mirror", "--config", self.file(target), "--format", "json") for _ in range(2)]
+        config = self.file(target)
+        runs = [self.start("mirror", "--config", config, "--format", "json") for _ in range(2)]
 
         def shares():
             last = [re.findall(r'.*"type":"progress".*', run.stdout)[-1:] for run in runs if run.running]
