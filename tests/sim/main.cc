@@ -1,7 +1,10 @@
 // slipstream-sim: runs simulations by their seeds. A seed that fails fails again the same way.
+#include <sys/epoll.h>
+
 #include <chrono>
 #include <cstdio>
 
+#include "log/check.h"
 #include "tests/sim/cluster/simulation.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/simulation.h"
@@ -87,5 +90,12 @@ int Main(int argc, char** argv) {
 
 }  // namespace
 }  // namespace slipstream::sim
+
+// Asio looks for events before each handler. A simulation has no descriptor, and the system call would take half of its
+// time.
+extern "C" int epoll_wait(int /*epoll*/, epoll_event* /*events*/, int /*events_max*/, int timeout) {
+  SLIP_CHECK_EQ(timeout, 0);
+  return 0;
+}
 
 int main(int argc, char** argv) { return slipstream::sim::Main(argc, argv); }
