@@ -33,9 +33,8 @@ class KafkaTestCase(ProgramTestCase):
     brokers = 1
     properties = ()
     java_options = SHORT_LIVED_JVM
-    behind_proxies = False
     # True: classes of one process that ask for the same brokers and properties get the same cluster, one after the other. Each
-    # finds no topics, but must leave no ACLs or settings of brokers, and no proxies are possible.
+    # finds no topics, but must leave no ACLs or settings of brokers.
     shares_clusters = False
 
     @classmethod
@@ -52,7 +51,7 @@ class KafkaTestCase(ProgramTestCase):
             shared = SharedCluster.take(brokers, properties, cls.java_options)
             cls.addClassCleanup(lambda: shared.give_back(cls.failed))
             return shared.cluster
-        cluster = KafkaCluster(cls.work / name, brokers, properties, cls.java_options, cls.behind_proxies)
+        cluster = KafkaCluster(cls.work / name, brokers, properties, cls.java_options)
         cls.addClassCleanup(cluster.close)
         cluster.start()
         return cluster

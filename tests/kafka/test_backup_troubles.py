@@ -1,5 +1,5 @@
-"""What happens to a backup in ordinary life: kills, a store that fails, elections, gaps, and a second backup. Nothing is lost, mixed or
-doubled, and each trouble is one line."""
+"""What happens to a backup in ordinary life: elections, gaps, and a second backup. Nothing is lost, mixed or doubled, and each
+trouble is one line. tests/chaos has kills, and a store that fails."""
 
 import re
 import time
@@ -9,13 +9,11 @@ from backups import FaultyProxy, S3BackupTestCase, with_environment
 from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP
 from kafka_cluster import wait_until
 from log_files import copied_end_offsets, read_log
-from random_faults import fault_chance, fault_seconds
 
 
 class BackupTroublesTest(S3BackupTestCase):
     brokers = 3
     properties = ("log.cleaner.backoff.ms=200",)
-    seconds = fault_seconds(30)
 
     def setUp(self):
         self.cluster.start_those_down()
@@ -31,55 +29,6 @@ class BackupTroublesTest(S3BackupTestCase):
 
         wait_until(second_one, lambda: f"further moments of {backup}", 120)
         return max(later)
-
-    def test_kills_and_a_failing_store_lose_nothing(self):
-        topic, location, log_dir = "storm", "s3://backups/storm", self.work / "storm"
-        self.driver.create_topic(topic, [[1, 2, 3], [2, 3, 1], [3, 1, 2]], min_insync_replicas=2)
-        self.driver.start_load(topic, 1000, size=300, text=False, properties={"delivery.timeout.ms": "600000"})
-        proxy = FaultyProxy(self.s3, seed=50, slow_down=0.05, internal_error=0.05, lost_response=0.05, short_body=0.05)
-        self.addCleanup(proxy.close)
-
-        def start():
-            runs.append(self.start(*self.backup_args(location, "--topic", topic, "--interval", "500ms", "--format", "json"),
-                                   prefix=with_environment(proxy.environment())))
-
-        runs, acts, chance = [], [], fault_chance(50)
-        start()
-        end = time.monotonic() + self.seconds
-        while time.monotonic() < end:
-            time.sleep(chance.uniform(0.2, 4))  # any moment will do
-            self.assertTrue(runs[-1].running, str(runs[-1]))
-            acts.append(("backup", "store", "backup", "broker")[len(acts) % 4])
-            if acts[-1] == "backup":
-                runs[-1].kill()
-                start()
-            elif acts[-1] == "store":
-                self.s3.kill()
-                self.s3.start()
-            else:
-                broker = chance.choice([2, 3])
-                self.cluster.kill(broker)
-                self.cluster.start_broker(broker)
-        written = self.driver.stop_load(topic)
-        self.wait_for_moment(runs[-1])
-        self.assertEqual(runs[-1].terminate(), EXIT_DONE, str(runs[-1]))
-
-        self.restore(location, log_dir)
-        self.assertEqual(sum(copied_end_offsets(log_dir, topic)), written)
-        self.assert_same_bytes(topic, log_dir)
-        whole = [read_log(log_dir / f"{topic}-{partition}") for partition in range(3)]
-        moments = [each["moment"] for each in self.moments(location) if not each["partitions_lacking"]]
-        for moment in chance.sample(moments, min(len(moments), 10)):
-            self.restore(location, log_dir, "--at", moment)
-            self.assertTrue(all(log.startswith(read_log(log_dir / f"{topic}-{partition}")) for partition, log in enumerate(whole)), moment)
-        for run in runs:
-            self.assertNotRegex(run.output, r"lost records|other records|deleted records|another backup")
-            self.assertLessEqual(len(re.findall(r"s3://.*trying again", run.stderr)), 1, str(run))
-        # What the killed runs have uploaded without naming it is deleted, and nothing else.
-        self.check(EXIT_DONE, "backup", "prune", location, "--keep", "1d")
-        self.check(EXIT_DONE, "verify", location, f"kafka://{self.cluster.bootstrap}/{topic}", "--records", "--max-lag", 0)
-        self.assertGreater(sum(proxy.counts[fault] for fault in proxy.rates), 0)
-        print({act: acts.count(act) for act in set(acts)}, dict(proxy.counts), f"{len(moments)} moments, {written} records")
 
     def test_the_moments_before_an_unclean_election_keep_the_lost_records(self):
         topic, watching, nightly = "unclean", "s3://backups/watching", "s3://backups/nightly"

@@ -12,8 +12,7 @@ from kafka_cluster import free_port_range, kafka_script, wait_until
 from kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
 from log_files import read_log
 from program_runs import program
-from random_faults import fault_chance, fault_seconds
-from test_join import AUTHORIZER, MANY_SNAPSHOTS, SHORT_SESSIONS
+from test_join import AUTHORIZER, MANY_SNAPSHOTS
 from test_mirror import MirrorTestCase
 
 OURS = 3
@@ -89,43 +88,6 @@ class LinkTestCase(MirrorTestCase):
                     return directory.exists() and self.without_epochs(read_log(directory)) == theirs
 
                 wait_until(is_equal, f"broker {broker} has all bytes of {name}")
-
-
-class LinkThroughKillsTest(LinkTestCase):
-    """The link and a broker of the target are killed and paused at random."""
-
-    target_properties = SHORT_SESSIONS
-    shares_clusters = False
-    seconds = fault_seconds(30)
-
-    def test_the_copies_stay_exact(self):
-        self.driver.create_topic("storm", [[1]] * 4)
-        self.driver.start_load("storm", 2000, size=300, properties={"compression.type": "lz4"})
-        config = self.config("stormy")
-        link = self.link(config, "storm")
-        chance = fault_chance(25)
-        end = time.monotonic() + self.seconds
-        while time.monotonic() < end:
-            time.sleep(chance.uniform(0.5, 5))  # any moment will do
-            act = chance.choice(["kill ours", "stop ours", "pause ours", "kill 2", "pause 2"])
-            if act.startswith("pause"):
-                pid = link.process.pid if act == "pause ours" else self.target.pid(2)
-                os.kill(pid, signal.SIGSTOP)
-                time.sleep(chance.uniform(0.5, 7))  # some outlast its session
-                os.kill(pid, signal.SIGCONT)
-            elif act == "kill 2":
-                self.target.kill(2)
-                self.target.start_broker(2)
-            else:
-                if act == "kill ours":
-                    link.kill()
-                else:
-                    self.assertEqual(link.terminate(60), EXIT_DONE, str(link))
-                link = self.link(config, "storm")
-            self.assertTrue(link.running, str(link))
-        self.driver.stop_load("storm")
-        self.assert_copied("storm")
-        self.assertNotIn("not mirrored any more", link.stderr)
 
 
 class AuthorizedLinkTestCase(LinkTestCase):
