@@ -25,7 +25,9 @@ REPLICAS = len(BROKERS)
 LOG_SETTINGS = {"log.retention.check.interval.ms": 1000, "log.cleaner.backoff.ms": 1000, "replica.lag.time.max.ms": 6000}
 KAFKA_SETTINGS = (*BROKER_SETTINGS, *(f"{name}={value}" for name, value in LOG_SETTINGS.items()), "log.initial.task.delay.ms=0",
                   "leader.imbalance.check.interval.seconds=5", "log.index.size.max.bytes=100000", "offsets.topic.segment.bytes=1048576",
-                  "num.network.threads=1", "num.io.threads=3", "background.threads=2", "group.coordinator.threads=1")
+                  "num.network.threads=1", "num.io.threads=3", "background.threads=2", "group.coordinator.threads=1",
+                  "metadata.max.idle.interval.ms=5000")
+JAVA_OPTIONS = (*SHORT_LIVED_JVM, "-Xmx400m", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote")
 REASSIGN = 45
 REASSIGNMENT: messages.Layout = [("timeout_ms", "i"), ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("replicas", ("i",))])])]
 messages.FLEXIBLE_FROM[REASSIGN] = 0
@@ -53,7 +55,7 @@ class Cluster:
     def __init__(self, parent: Workspace, watch: Watch, name: str) -> None:
         self.name = name
         self.workspace = parent.enter_context(Workspace(parent.directory / name))
-        self.kafka = KafkaCluster(self.workspace.directory / "kafka", 1, KAFKA_SETTINGS, (*SHORT_LIVED_JVM, "-Xmx400m"), behind_proxies=True)
+        self.kafka = KafkaCluster(self.workspace.directory / "kafka", 1, KAFKA_SETTINGS, JAVA_OPTIONS, behind_proxies=True)
         self.workspace.callback(self.kafka.close)
         self.turn = threading.Lock()  # of faults. With two brokers down, a cluster may rightly stop for good
         self.client = self.workspace.enter_context(contextlib.closing(self.new_client()))

@@ -21,6 +21,7 @@ from wire_client import EARLIEST, GZIP, LATEST, Refused
 CODEC, TRANSACTIONAL, CONTROL = 0x07, 0x10, 0x20  # attributes of a batch
 FOREVER = float("inf")
 OFFSETS_TOPIC = "__consumer_offsets"
+CACHED_BATCHES = 1 << 15  # by their bytes. A wait reads the same ones again and again
 # The kinds of findings. The last two do not fail every claim.
 LOSS, MORE_PARTITIONS, GROUP_MOVED = "loss", "more partitions", "group moved"
 
@@ -57,7 +58,7 @@ def whole_batches(log):
     return [log[at:at + size] for at, _, size in batches(log) if size >= BATCH_HEADER and at + size <= len(log)]
 
 
-@functools.lru_cache(maxsize=4096)
+@functools.lru_cache(maxsize=CACHED_BATCHES)
 def is_intact(batch):
     return int.from_bytes(batch[17:21], "big") == crc32c(batch[21:])
 
@@ -67,6 +68,7 @@ def read_segment(path):
     return b"".join(itertools.takewhile(is_intact, whole_batches(path.read_bytes())))
 
 
+@functools.lru_cache(maxsize=CACHED_BATCHES)
 def records_of(batch):
     def number(stream):
         value = read_unsigned(stream)
@@ -78,10 +80,12 @@ def records_of(batch):
     base, attributes, time_ms, count = struct.unpack_from(">q13xh4xq22xi", batch)
     assert attributes & CODEC in (0, GZIP), "the tests write no other codec"
     rest = io.BytesIO(gzip.decompress(batch[BATCH_HEADER:]) if attributes & CODEC else batch[BATCH_HEADER:])
+    records = []
     for _ in range(count):
         record = io.BytesIO(content(rest)[1:])
         time_delta, offset_delta = number(record), number(record)
-        yield Record(base + offset_delta, time_ms + time_delta, content(record), content(record))
+        records.append(Record(base + offset_delta, time_ms + time_delta, content(record), content(record)))
+    return tuple(records)
 
 
 def committed_records(log, start=0, has_markers=True):

@@ -35,6 +35,7 @@ GZIP = 1  # in the attributes of a batch
 # A leader or coordinator is not ready yet, or the last transaction is still ending.
 PASSING_ERRORS = {UNKNOWN_TOPIC, 5, 6, 14, 15, 16, 51, 78}
 RETRY_SECONDS = 30
+RETRY_PAUSE_SECONDS_MAX = 0.5
 
 THROTTLE, ERROR = ("throttle_ms", "i"), ("error", "h")
 PARTITION_ERRORS = ("topics", [("name", TEXT), ("partitions", [("index", "i"), ERROR])])
@@ -119,7 +120,7 @@ class Client:
 
     def call(self, api, body, leader_of=None, seconds=RETRY_SECONDS):
         """Repeats the request for `seconds` after errors that pass. Raises Refused after others."""
-        deadline = time.monotonic() + seconds
+        deadline, pause = time.monotonic() + seconds, 0.05
         while True:
             address = self._leader(*leader_of) if leader_of else self.address
             response = self.call_once(api, body, address) if address else {"error": 5}
@@ -127,7 +128,8 @@ class Client:
                 return response
             if errors - PASSING_ERRORS or time.monotonic() >= deadline:
                 raise Refused(f"request {api} has got the errors {sorted(errors)}")
-            time.sleep(0.05)
+            time.sleep(pause)
+            pause = min(2 * pause, RETRY_PAUSE_SECONDS_MAX)
 
     def _metadata(self, topic):
         for _ in range(2):  # an idle connection may have been closed
