@@ -3,11 +3,14 @@
 Each function yields a text for each finding."""
 
 import collections
+import pathlib
 import re
 from collections.abc import Iterable, Iterator
+from typing import Protocol
 
 import reader
 from brokers import LINK_BROKER, REPLICAS, Cluster
+from messages import Message
 from reader import Contents, Record, Topic
 from wire_client import LATEST
 from writers import Writer, kind_of
@@ -15,6 +18,11 @@ from writers import Writer, kind_of
 LOSES_RECORDS = ("users", "aging", "fleeting")  # kinds of topics. All others keep each record
 SETTINGS = ("cleanup.policy", "retention.ms", "retention.bytes", "max.message.bytes", "segment.ms", "min.insync.replicas")
 GAP = re.compile(r"(\S+)-(\d+): the source deleted offsets (\d+) to (\d+) before they were copied")
+
+
+class HasReplicas(Protocol):
+    def describe(self, topic: str) -> list[Message]: ...
+    def log_dir(self, broker: int) -> pathlib.Path: ...
 
 
 def partitions(side: Contents, keeping_all: bool = False) -> Iterator[tuple[str, int, list[Record]]]:
@@ -139,7 +147,7 @@ def of_settings(source: Contents, copy: Contents, names: Iterable[str] = SETTING
         yield from (f"{name} has {setting}={found[setting]}, not {wanted[setting]}" for setting in names if found[setting] != wanted[setting])
 
 
-def of_replicas(cluster: Cluster, topics: Iterable[str], is_linked: bool = False) -> Iterator[str]:
+def of_replicas(cluster: HasReplicas, topics: Iterable[str], is_linked: bool = False) -> Iterator[str]:
     """Each partition has three replicas in sync. A link is a further one, and alone in the ISR."""
     for topic in topics:
         for index, partition in enumerate(cluster.describe(topic)):
@@ -149,7 +157,7 @@ def of_replicas(cluster: Cluster, topics: Iterable[str], is_linked: bool = False
                 yield f"{topic}-{index} has the replicas {partition['replicas']} and the ISR {partition['isr']}"
 
 
-def of_files(cluster: Cluster, side: Contents, prefix: str = "") -> Iterator[str]:
+def of_files(cluster: HasReplicas, side: Contents, prefix: str = "") -> Iterator[str]:
     """Each replica has the records that its leader serves."""
     for name in (name for name in side.topics if kind_of(name) not in LOSES_RECORDS):
         places = cluster.describe(prefix + name)

@@ -66,14 +66,15 @@ class Refused(Exception):
     """What was asked cannot be done: a cluster has responded with an error, or the thing is not there."""
 
 
-def encode_batch(records, age_seconds=60, offset=0, epoch=0, producer=None, codec=0):
-    """`records` are (key, value). `producer` is (id, epoch, sequence) of a transaction."""
+def encode_batch(records, age_seconds=60, offset=0, epoch=0, producer=None, codec=0, is_transactional=True):
+    """`records` are (key, value). `producer` is (id, epoch, sequence) of a transaction, or else of an idempotent producer."""
     def field(content):
         return varint(-1) if content is None else varint(len(content)) + content
 
     encoded = [int8(0) + varint(0) + varint(delta) + field(key) + field(value) + varint(0) for delta, (key, value) in enumerate(records)]
     producer_id, producer_epoch, sequence = producer or (-1, -1, -1)
-    content = int16(codec | (0x10 if producer else 0)) + int32(len(records) - 1) + 2 * int64(int((time.time() - age_seconds) * 1000))
+    attributes = codec | (0x10 if producer and is_transactional else 0)
+    content = int16(attributes) + int32(len(records) - 1) + 2 * int64(int((time.time() - age_seconds) * 1000))
     content += int64(producer_id) + int16(producer_epoch) + int32(sequence) + int32(len(records))
     content += (gzip.compress if codec == GZIP else bytes)(b"".join(map(field, encoded)))
     return int64(offset) + data(int32(epoch) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
