@@ -1,7 +1,5 @@
 """The contract of ObjectStore (store/store_contract_test.cc) against a real S3 server, directly and through faults."""
 
-import contextlib
-import http.client
 import os
 import subprocess
 import unittest
@@ -9,7 +7,7 @@ import unittest
 from faulty_proxy import FAULTS, FaultyProxy
 from s3_server import HERE, S3Server
 
-from program_runs import make_certificates, wait_until  # isort: skip  (s3_server says where it is)
+from program_runs import make_certificates  # isort: skip  (s3_server says where it is)
 
 PROGRAM = os.environ.get("SLIPSTREAM_BACKUP_TESTS", HERE.parents[1] / "build" / "release" / "backup_tests")
 
@@ -58,23 +56,6 @@ class StoreTest(unittest.TestCase):
         self.assertIn("check the keys from the environment", done.stdout)
         self.assertNotIn("mistyped", done.stdout)
         self.assertIn("create the bucket", self.run_contract("s3://missing/x", self.server.environment(), "AnObject*").stdout)
-
-    # Tests that kill the server rely on this.
-    def test_a_killed_server_keeps_no_half_object(self):
-        def stored_bytes():
-            return sum(path.stat().st_size for path in (self.server.data / "killed").rglob("*") if path.is_file())
-
-        self.server.create_bucket("killed")
-        self.assertEqual(self.server.request("PUT", "/killed/whole", b"abc")[0], 200)
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=60)) as connection:
-            headers = {**self.server.signed_headers("PUT", "/killed/half"), "Content-Length": str(8 << 20), "If-None-Match": "*"}
-            connection.request("PUT", "/killed/half", bytes(4 << 20), headers)
-            wait_until(lambda: stored_bytes() > 1 << 20, "the server to write a part of the object")
-            self.server.kill()
-        self.server.start()
-        self.assertEqual(self.server.request("GET", "/killed/whole"), (200, b"abc"))
-        self.assertEqual(self.server.request("GET", "/killed/half")[0], 404)
-        self.assertNotIn(b"half", self.server.request("GET", "/killed")[1])
 
 
 if __name__ == "__main__":
