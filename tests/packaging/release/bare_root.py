@@ -17,7 +17,9 @@ sys.path[:0] = [str(TESTS / folder) for folder in ("support", "kafka", "backup")
 BUILD = TESTS.parent / "build"
 DIST = BUILD / "dist"
 PROCESSORS = os.environ.get("SLIPSTREAM_PROCESSORS", "x86_64 aarch64").split()
-os.environ.setdefault("SLIPSTREAM", str(BUILD / "dist-x86_64" / "build" / "slipstream"))  # for what runs outside of a root
+PROGRAM = BUILD / "dist-x86_64" / "build" / "slipstream"  # runs outside of a root
+if PROGRAM.exists():  # scripts/release --library does not build it: the tests then take that of scripts/build
+    os.environ.setdefault("SLIPSTREAM", str(PROGRAM))
 
 GLIBC = re.compile(r"(lib(c|m|dl|rt|pthread|resolv|util|nss_files)|ld-linux-[\w-]+)\.so\.\d")
 # The arguments are the root, a directory that has the same path inside, and the command.

@@ -11,7 +11,7 @@ import tempfile
 from bare_root import BUILD, GLIBC, TESTS, add_glibc, entering, output_of, put, released  # isort: skip  (it says where the others are)
 
 from program_runs import EXIT_DONE, ProgramTestCase, make_certificates
-from test_logins import TOPIC, LoginTestCase
+from test_logins import SECRET, TOPIC, LoginTestCase
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGES = ("slipstream", "slipstream-static")  # of pkg-config
@@ -188,11 +188,12 @@ class LibraryTest(ProgramTestCase):
 class LibraryLoginsTest(LoginTestCase):
     def test_it_logs_in_with_the_libcurl_and_kerberos_of_the_system(self):
         """That libcurl has another OpenSSL than the library."""
-        prefix = unpack(self.work)
+        prefix, oauth = unpack(self.work), self.oauth(client="lasting")
+        oauth.write_text(re.sub(r"\$\{file:.*?\}", SECRET, oauth.read_text()))  # the library gets text, and resolves no references in it
         for package in PACKAGES:
             program = self.work / package
             output_of("cc", "-o", program, HERE / "copy_and_count.c", *flags_of(prefix, package))
-            for listener, config in ("OIDC", self.oauth(client="lasting")), ("KERBEROS", self.kerberos()):
+            for listener, config in ("OIDC", oauth), ("KERBEROS", self.kerberos()):
                 with self.subTest(package, listener=listener):
                     copy = self.work / f"copy-{package}-{listener}"
                     self.check(EXIT_DONE, self.address(listener), TOPIC, copy, config, command=program)
