@@ -244,7 +244,9 @@ asio::awaitable<absl::Status> Link::OnRefresh(const SourceUpdate& update) {
   for (const auto& [name, partition] : partitions())
     if (partition->copy.state() == MirrorState::kRunning && !leadership_.IsHeld(partition->copy.target.topic))
       records_.Fetch(*partition);
-  co_await PlaceTopics(topics);
+  // Placing a topic may ask the source, and a failover would have to wait for these requests.
+  MirroredTopics to_place = update.status.ok() ? topics : MirroredTopics();
+  co_await PlaceTopics(std::move(to_place));
   if (stopping() || leadership_.is_ending()) co_return absl::OkStatus();
   topics_.AddPartitions(topics_.WithoutHeld(topics));
   topics_.StopMissing(/*source_responds=*/update.status.ok());
@@ -322,7 +324,7 @@ void Link::ForgetPromoted() {
 }
 
 asio::awaitable<absl::Status> Link::RefreshSource() {
-  SLIP_CHECK(has_source() && has_stopped_copying());
+  SLIP_CHECK(has_source() && HasStoppedCopying(/*awaits_source=*/true));
   source_.client().TurnToAnother();  // the present broker may have been fenced since it was chosen
   return source_.AwaitRefresh(kRefreshPatience);
 }
@@ -334,11 +336,12 @@ void Link::PauseCopying(ChosenCopies copies) {
   parts_.member.replicas()->OnLeadsAloneChanged();
 }
 
-bool Link::has_stopped_copying() const {
+bool Link::HasStoppedCopying(bool awaits_source) const {
   if (is_placing_ || (settings_ && settings_->is_changing_copies())) return false;
-  return std::ranges::none_of(partitions(), [this](const auto& entry) {
-    return leadership_.paused().Has(entry.second->copy.target.topic) &&
-           (entry.second->is_appending || entry.second->is_searching);
+  return std::ranges::none_of(partitions(), [this, awaits_source](const auto& entry) {
+    const LinkedPartition& partition = *entry.second;
+    return leadership_.paused().Has(partition.copy.target.topic) &&
+           (partition.is_appending || partition.is_setting_position || (awaits_source && partition.is_searching));
   });
 }
 

@@ -51,7 +51,7 @@ class Link final : private Subscription::Events {
   bool stopping() const { return tasks_.cancelled(); }
 
   bool has_target() const { return phase_ > Phase::kFindingTarget; }  // false: it has not responded yet
-  bool has_source() const { return phase_ > Phase::kFindingSource; }  // false: nor has the source
+  bool has_source() const { return phase_ > Phase::kFindingSource; }  // false: the source has not responded yet
   bool has_partitions() const { return has_partitions_; }             // false: none was added yet
   bool clusters_respond() const {
     return source_failure_.last_failure().empty() && target_failure_.last_failure().empty();
@@ -85,12 +85,13 @@ class Link final : private Subscription::Events {
   const TopicRoster& topics() { return WithSource().topics_; }       // likewise
   bool copies_groups() const { return has_source() && config_.groups.size() > 0; }
   Admin ConnectToSource(TaskGroup& owner) { return {owner, config_.source.client, source_.metadata(), "source"}; }
-  // Returns once the link has the source's present metadata. REQUIRES: has_source(), has_stopped_copying().
+  // Returns once the link has the source's present metadata. REQUIRES: has_source(), HasStoppedCopying(true).
   asio::awaitable<absl::Status> RefreshSource();
   // Stops copying these topics, and lets other brokers into their ISR.
   void PauseCopying(ChosenCopies copies);
-  // Returns true once nothing changes the paused copies any more.
-  bool has_stopped_copying() const;
+  // Returns true once nothing changes the paused copies any more. `awaits_source`: the searches for their positions
+  // have ended too, which takes a request timeout if the source is silent.
+  bool HasStoppedCopying(bool awaits_source) const;
   // Ends the pause. The link copies these topics again, unless LinkedTopics::BeginCutOver has succeeded for them.
   void ResumeCopying();
   // Gives these copies to the other brokers, from now on. REQUIRES: their cut-over has begun.

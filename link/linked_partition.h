@@ -35,6 +35,7 @@ struct LinkedPartition {
   uint64_t bytes_to_append = 0;                     // of these, and of the append under way
   bool is_appending = false;                        // a coroutine takes them from there
   bool is_searching = false;                        // for its position
+  bool is_setting_position = false;                 // the last step of that search, which may change the log
   std::chrono::steady_clock::time_point search_at;  // not before
   std::optional<LastBatch> last_batch;              // of the log, until the source's batches are compared with it
   std::optional<LastRecord> last_record;            // of that batch

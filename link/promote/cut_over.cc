@@ -16,6 +16,7 @@ namespace slipstream {
 namespace {
 
 constexpr int kRepeatsMax = 10;  // of one step in one call
+constexpr std::chrono::seconds kNameFollowerAfter{5};
 
 absl::Status SyncLinkLogDirs(LogManager& logs) {
   for (const std::filesystem::path& log_dir : logs.online_directories()) {
@@ -81,18 +82,18 @@ asio::awaitable<absl::Status> CutOver::Take(CutOverStep step) {
     case CutOverStep::kProve: co_return co_await Prove();
     case CutOverStep::kTellLoss: co_return co_await TellWhatMayBeLost();
     case CutOverStep::kAwaitLead: co_return co_await WaitForLead();
-    case CutOverStep::kSkipProducerIds: co_return co_await UseUpProducerIds();
+    case CutOverStep::kSkipProducerIds: co_return co_await SkipProducerIds();
     case CutOverStep::kPause: co_return co_await Pause();
     case CutOverStep::kRefreshSource: co_return co_await RefreshSource();
     case CutOverStep::kResume: EndPause(); break;
     case CutOverStep::kCheckAgain: co_return co_await CheckAgain();
-    case CutOverStep::kAwaitFollowers: co_return co_await WaitForFollowers();
+    case CutOverStep::kAwaitFollowers: co_return co_await WaitForFollowersToCatchUp();
     case CutOverStep::kProveAgain: co_return co_await ProveAgain();
     case CutOverStep::kBegin: co_return Begin();
     case CutOverStep::kStoreNotes: co_return co_await SyncNotes();
     case CutOverStep::kAbortTransactions: co_return co_await AbortTransactions();
     case CutOverStep::kGiveAway: co_return co_await GiveAway();
-    case CutOverStep::kRestoreSettings: co_await RestoreSettings(); break;
+    case CutOverStep::kRestoreSettings: co_return co_await RestoreSettings();
     case CutOverStep::kAwaitReplicas: co_return co_await WaitForReplicas();
     case CutOverStep::kEnd: co_return co_await End();
   }
@@ -120,7 +121,9 @@ asio::awaitable<absl::Status> CutOver::Pause() {
   SLIP_CO_RETURN_IF_ERROR(CheckChoice());  // a pause of all topics would also let followers into the ISR of a new one
   is_paused_ = true;
   link_.PauseCopying(chosen_);
-  const std::function<bool()> has_stopped = [this] { return link_.has_stopped_copying(); };
+  const std::function<bool()> has_stopped = [this] {
+    return link_.HasStoppedCopying(/*awaits_source=*/!order_.without_source);
+  };
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(has_stopped, "the link still copies"));
   // Once the cut-over has begun, nothing is copied again that a power cut takes from these logs.
   const std::function<absl::Status()> sync = [this] { return SyncLinkLogDirs(parts_.logs); };
@@ -173,7 +176,7 @@ absl::Status CutOver::Begin() {
 }
 
 asio::awaitable<absl::Status> CutOver::GiveAway() {
-  tell_("the target's own brokers have them too");
+  tell_("the link's records are replicated: the target's own brokers have them too");
   link_.GiveCopiesAway(chosen_);
   SLIP_CO_RETURN_IF_ERROR(
       co_await WaitForAll([this] { return handed_.FirstNotGivenAway(); }, "the target's own brokers do not lead it"));
@@ -275,9 +278,27 @@ asio::awaitable<absl::Status> CutOver::WaitForLead() {
                                 "this broker does not lead it (it must be the first replica of each copy)");
 }
 
-asio::awaitable<absl::Status> CutOver::WaitForFollowers() {
-  co_return co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); },
-                                "the target's brokers lack records");
+asio::awaitable<absl::Status> CutOver::WaitForFollowers(std::function<std::optional<TopicPartition>()> first_without,
+                                                        std::string what) {
+  TimePoint tell_at = std::chrono::steady_clock::now() + kNameFollowerAfter;
+  std::optional<std::string> behind;
+  const std::function<std::optional<TopicPartition>()> look = [&] {
+    std::optional<TopicPartition> lacking = first_without();
+    behind = lacking ? handed_.DescribeFollowerBehind(*lacking) : std::nullopt;
+    if (behind && std::chrono::steady_clock::now() >= tell_at) {
+      tell_(absl::StrCat("still waiting: ", *behind));
+      tell_at = TimePoint::max();
+    }
+    return lacking;
+  };
+  const absl::Status waited = co_await WaitForAll(look, std::move(what));
+  if (!absl::IsDeadlineExceeded(waited) || !behind) co_return waited;
+  co_return absl::DeadlineExceededError(absl::StrCat(waited.message(), ": ", *behind));
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForFollowersToCatchUp() {
+  co_return co_await WaitForFollowers([this] { return handed_.FirstWithFollowersBehind(); },
+                                      "the target's brokers lack records");
 }
 
 // Topics of `promote --topic` had no open transaction. One that they have now is of a producer that has moved.
@@ -304,18 +325,22 @@ asio::awaitable<absl::Status> CutOver::AbortTransactions() {
   co_return absl::OkStatus();
 }
 
-asio::awaitable<void> CutOver::RestoreSettings() {
+asio::awaitable<absl::Status> CutOver::RestoreSettings() {
+  absl::Status read;
   if (link_.has_source() && !order_.without_source) {
-    const absl::Status read = co_await link_.settings().ReadSource();
+    read = co_await link_.settings().ReadSource();
     if (!read.ok()) tell_(absl::StrCat("using the settings that the link has read before: ", read.message()));
+  } else if (!order_.without_source) {
+    read = absl::UnavailableError("the source does not respond");
   }
   std::vector<std::string> copies = handed_.Names();
   std::erase_if(copies, [this](const std::string& name) { return parts_.member.image().FindTopic(name) == nullptr; });
   const ClusterMetadata others{.brokers = parts_.member.OtherBrokers()};
   Admin target(parts_.io, parts_.member.config().replicas.client, others, "target");
   SettingsByTopic known = link_.has_source() ? link_.settings().known() : SettingsByTopic();
-  co_await GiveSourceSettings(target, std::move(copies), std::move(known), tell_);
+  const absl::Status given = co_await GiveSourceSettings(target, std::move(copies), std::move(known), read, tell_);
   target.Close();
+  co_return given;
 }
 
 }  // namespace slipstream

@@ -61,12 +61,15 @@ class CutOver {
   // Lists the open transactions as the source's coordinators know them. Only they know whether one is committed
   // already: its end reaches the partitions later.
   asio::awaitable<absl::StatusOr<TransactionsByProducer>> ListTransactions();
-  asio::awaitable<absl::Status> WaitForFollowers();
+  // WaitForAll, for what depends on the fetches of live followers. Names one that keeps it waiting.
+  asio::awaitable<absl::Status> WaitForFollowers(std::function<std::optional<TopicPartition>()> first_without,
+                                                 std::string what);
+  asio::awaitable<absl::Status> WaitForFollowersToCatchUp();
   asio::awaitable<absl::Status> ProveAgain();
   absl::Status Begin();
   asio::awaitable<absl::Status> AbortTransactions();
   asio::awaitable<absl::Status> GiveAway();
-  asio::awaitable<void> RestoreSettings();
+  asio::awaitable<absl::Status> RestoreSettings();
   asio::awaitable<absl::Status> WaitForReplicas();
   std::optional<TopicPartition> FirstNotLeft() const;  // see CutOverFacts::has_left
   asio::awaitable<absl::Status> End();
@@ -103,7 +106,7 @@ class CutOver {
   asio::awaitable<absl::StatusOr<AuditReport>> Audit();  // before the cut-over
   // Returns true for a chosen partition that has to be complete: it is neither excused nor deleted at the source.
   bool IsAwaited(const LinkedPartition& partition) const;
-  asio::awaitable<absl::Status> AskForEnds(bool producers_have_stopped);  // of these
+  asio::awaitable<absl::Status> AskForEnds(bool producers_have_stopped);  // of the awaited partitions
   // An audit sees only the ends of a log. A follower may have skipped records that the link's log has lost between
   // them.
   asio::awaitable<absl::Status> CheckNothingIsLost();
@@ -125,10 +128,10 @@ class CutOver {
   int64_t HighestProducerId() const;
   ProducerIdPlan PlanProducerIds() const;
   // Lets the target's brokers give out no producer id that the copied logs know: a new producer's first records would
-  // be taken for repetitions, and dropped.
-  asio::awaitable<absl::Status> UseUpProducerIds();
+  // be taken for duplicates, and dropped.
+  asio::awaitable<absl::Status> SkipProducerIds();
   // Returns OK also once the controller has noticed that the broker is down.
-  asio::awaitable<absl::Status> UseUpIdsOfBroker(BrokerId broker, int64_t highest);
+  asio::awaitable<absl::Status> SkipIdsOfBroker(BrokerId broker, int64_t highest);
   // Refuses a broker that is cut off, unless the source is lost: the applications have no other cluster then.
   absl::Status CheckCutOffBrokers() const;
   TimePoint LastArrival() const;  // when the source last got a record in a chosen topic
@@ -167,7 +170,7 @@ class CutOver {
   const LinkCopies copied_;  // all such copies, chosen or not
   Admin source_;
   TargetProducerIds producer_ids_;
-  int64_t used_up_to_ = -1;                       // the last producer id that the target will not give out
+  int64_t skipped_to_ = -1;                       // the last producer id that the target will not give out
   std::map<TopicPartition, Offset> ends_before_;  // of the chosen partitions at the source, by the target's names
   TimePoint silent_since_;
   std::set<BrokerId> told_absent_;

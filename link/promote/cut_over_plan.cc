@@ -53,8 +53,8 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost());
   }
   SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitForAll([this] { return handed_.FirstWithSilentFollower(); },
-                                              "a broker of the target does not fetch it from the link"));
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForFollowers([this] { return handed_.FirstWithSilentFollower(); },
+                                                    "a broker of the target does not fetch it from the link"));
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   const ProducerIdPlan ids = PlanProducerIds();
   if (ids.skip_to) SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());

@@ -47,10 +47,10 @@ ProducerIdPlan CutOver::PlanProducerIds() const {
   int64_t promised = -1;
   for (const auto& [name, topic] : parts_.linked.promoted()) promised = std::max(promised, topic.producer_ids_above);
   return PlanSkippedIds(
-      {.highest = HighestProducerId(), .promised = promised, .skipped = used_up_to_, .link_goes_on = !chosen_.all});
+      {.highest = HighestProducerId(), .promised = promised, .skipped = skipped_to_, .link_goes_on = !chosen_.all});
 }
 
-asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
+asio::awaitable<absl::Status> CutOver::SkipProducerIds() {
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   const ProducerIdPlan plan = PlanProducerIds();
   if (!plan.skip_to) co_return absl::OkStatus();
@@ -58,25 +58,25 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
   SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtController(parts_.member.epoch(), highest));
   // Each broker still has a block of lower ids. A link has none.
-  std::set<BrokerId> used_up;
+  std::set<BrokerId> skipped;
   for (;;) {  // a broker may return meanwhile
     std::vector<BrokerId> others = LiveBrokerIds(parts_.member.image(), parts_.self);
-    std::erase_if(others, [&used_up](BrokerId each) { return used_up.contains(each); });
+    std::erase_if(others, [&skipped](BrokerId each) { return skipped.contains(each); });
     if (others.empty()) break;
     const BrokerId broker = others.front();
-    const std::function<asio::awaitable<absl::Status>()> use_up = [&] { return UseUpIdsOfBroker(broker, highest); };
-    SLIP_CO_RETURN_IF_ERROR(co_await Persist(use_up));
-    if (parts_.member.image().IsAlive(broker)) used_up.insert(broker);
+    const std::function<asio::awaitable<absl::Status>()> skip = [&] { return SkipIdsOfBroker(broker, highest); };
+    SLIP_CO_RETURN_IF_ERROR(co_await Persist(skip));
+    if (parts_.member.image().IsAlive(broker)) skipped.insert(broker);
   }
   SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   TellOfAbsentBrokers();
   tell_(absl::StrCat("new producers at the target get ids above ", highest));
   if (plan.is_distance_used_up) tell_(kDistanceIsUsedUp);
-  used_up_to_ = highest;
+  skipped_to_ = highest;
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> CutOver::UseUpIdsOfBroker(BrokerId broker, int64_t highest) {
+asio::awaitable<absl::Status> CutOver::SkipIdsOfBroker(BrokerId broker, int64_t highest) {
   const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   if (!others.contains(broker)) co_return absl::OkStatus();
   const std::function<bool()> is_gone = [this, broker] { return !parts_.member.image().IsAlive(broker); };

@@ -36,7 +36,7 @@ enum class CutOverStep : uint8_t {
   kAwaitFollowers,
   kProveAgain,
   kBegin,  // cannot be undone
-  // From here on nothing refuses, and nothing needs the source or a broker that is down.
+  // These steps cannot be undone. After a failure, promote has to run again.
   kStoreNotes,
   kAbortTransactions,
   kGiveAway,

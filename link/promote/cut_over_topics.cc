@@ -93,7 +93,7 @@ asio::awaitable<void> CutOver::TellOfGroups() {
 PromotedTopics CutOver::DescribePromoted() const {
   PromotedTopics promoted;
   if (!is_by_topic()) return promoted;
-  int64_t ids_above = used_up_to_;
+  int64_t ids_above = skipped_to_;
   for (const auto& [name, topic] : parts_.linked.promoted()) ids_above = std::max(ids_above, topic.producer_ids_above);
   for (const std::string& name : fresh_.Names()) {
     PromotedTopic& topic = promoted[name];

@@ -1,5 +1,6 @@
 #include "link/promote/link_copies.h"
 
+#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -8,6 +9,24 @@
 #include "kraft/disks/replica_directories.h"
 
 namespace slipstream {
+
+bool IsLeavingPartition(BrokerId self, const ClusterTopic& topic, const AssignedPartition& partition) {
+  const auto removed = topic.removing.find(partition.partition.partition);
+  return !partition.HasReplica(self) ||
+         (removed != topic.removing.end() && absl::c_linear_search(removed->second, self));
+}
+
+std::optional<BrokerId> FindFollowerBehind(const InSyncReplicas& replicas, Offset log_end,
+                                           const std::function<bool(BrokerId)>& is_alive) {
+  std::optional<BrokerId> behind;
+  Offset lowest = log_end;
+  for (const auto& [follower, end] : replicas.LogEnds()) {
+    if (end >= lowest || !is_alive(follower)) continue;
+    behind = follower;
+    lowest = end;
+  }
+  return behind;
+}
 
 std::vector<std::string> LinkCopies::Names() const {
   std::vector<std::string> names;
@@ -49,11 +68,21 @@ absl::Status LinkCopies::CheckLogDirs() const {
   if (!lost) return absl::OkStatus();
   const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   return absl::FailedPreconditionError(absl::StrCat(
-      "nobody can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. If ",
-      "its disk is not mounted, stop the link, mount it and start the link again. If the disk is lost, let another ",
-      "replica lead, for this partition and each one that is named next: kafka-leader-election.sh --bootstrap-server ",
+      "nobody can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. ",
+      "Mount it and restart the link, or if it is lost, run kafka-leader-election.sh --bootstrap-server ",
       others.empty() ? "TARGET" : others.begin()->second.ToString(), " --election-type UNCLEAN --topic ", lost->topic,
       " --partition ", lost->partition));
+}
+
+std::optional<std::string> LinkCopies::DescribeFollowerBehind(const TopicPartition& partition) const {
+  const HostedPartition* const hosted = link_.Led(partition);
+  if (hosted == nullptr) return std::nullopt;
+  const std::optional<BrokerId> behind =
+      FindFollowerBehind(hosted->replicas, hosted->log.log_end_offset(),
+                         [this](BrokerId broker) { return parts_.member.image().IsAlive(broker); });
+  if (!behind) return std::nullopt;
+  return absl::StrCat("broker ", behind->value, " lacks records of ", partition.ToString(),
+                      "; if it cannot catch up, stop that broker");
 }
 
 std::optional<TopicPartition> LinkCopies::FirstWithout(
@@ -67,14 +96,9 @@ std::optional<TopicPartition> LinkCopies::FirstWithout(
   return std::nullopt;
 }
 
-// A partition that is losing a replica was given away.
-bool LinkCopies::IsLeaving(const ClusterTopic& topic, const AssignedPartition& partition) const {
-  return !partition.HasReplica(parts_.self) || topic.removing.contains(partition.partition.partition);
-}
-
 std::optional<TopicPartition> LinkCopies::FirstNotLed() const {
   return FirstWithout([this](const ClusterTopic& topic, const AssignedPartition& partition) {
-    return IsLeaving(topic, partition) || link_.Led(partition.partition) != nullptr;
+    return IsLeavingPartition(parts_.self, topic, partition) || link_.Led(partition.partition) != nullptr;
   });
 }
 
@@ -115,7 +139,8 @@ std::optional<TopicPartition> LinkCopies::FirstNotLeft() const {
 // After a kill of the link another broker leads although the partition was not reassigned yet.
 std::optional<TopicPartition> LinkCopies::FirstNotGivenAway() const {
   return FirstWithout([this](const ClusterTopic& topic, const AssignedPartition& partition) {
-    return partition.leader != parts_.self && partition.leader >= BrokerId{0} && IsLeaving(topic, partition);
+    return partition.leader != parts_.self && partition.leader >= BrokerId{0} &&
+           IsLeavingPartition(parts_.self, topic, partition);
   });
 }
 

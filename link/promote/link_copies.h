@@ -18,6 +18,12 @@ struct OpenInCopy {
   int32_t coordinator_epoch;
 };
 
+// Returns true if `self` is no replica of the partition, or a reassignment is removing it. Pure.
+bool IsLeavingPartition(BrokerId self, const ClusterTopic& topic, const AssignedPartition& partition);
+// Returns the live follower with the shortest log, if that ends below `log_end`. Pure.
+std::optional<BrokerId> FindFollowerBehind(const InSyncReplicas& replicas, Offset log_end,
+                                           const std::function<bool(BrokerId)>& is_alive);
+
 // A view: each call looks at the present state. Used on the thread of the catalog.
 class LinkCopies {
  public:
@@ -33,6 +39,8 @@ class LinkCopies {
   std::vector<OpenInCopy> OpenTransactions() const;
   // Returns an error if nobody can lead a copy, because only this broker was in sync, and its log dir is gone.
   absl::Status CheckLogDirs() const;
+  // Names the live follower that lacks the most records of a partition; nullopt: none lacks any.
+  std::optional<std::string> DescribeFollowerBehind(const TopicPartition& partition) const;
 
   // These return the first partition for which something is not true yet; nullopt: it is true for all.
   std::optional<TopicPartition> FirstNotLed() const;
@@ -46,7 +54,6 @@ class LinkCopies {
   // `holds`: whatever the cluster's metadata says.
   std::optional<TopicPartition> FirstWithout(
       const std::function<bool(const ClusterTopic&, const AssignedPartition&)>& holds) const;
-  bool IsLeaving(const ClusterTopic& topic, const AssignedPartition& partition) const;
 
   const LinkParts& parts_;
   const Link& link_;

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -52,8 +53,8 @@ class LostLink {
   struct Orphan {
     TopicPartition partition;
     std::vector<BrokerId> replicas;  // at the other brokers; the first one shall lead
-    Offset end;                      // of the first one's log; -1: none of them responds
-    bool is_elected = false;         // by an earlier call, whose note has the two above
+    Offset end;                      // of the first one's log; -1: not known
+    bool is_elected = false;         // by an earlier call, whose note has the two above, or by the controller
   };
   // What a replica knows of a producer.
   struct KnownProducer {
@@ -62,26 +63,24 @@ class LostLink {
     int16_t epoch;
     int32_t coordinator_epoch;
     bool is_in_transaction;
+
+    // Without the offset from which clients write, the transaction may be one of the target's own.
+    bool is_to_abort() const { return is_in_transaction && in->end >= Offset{0}; }
   };
 
+  static constexpr std::chrono::seconds kStepMax{60};
+  static constexpr std::chrono::milliseconds kTryAgain{200};
+
+  // --- the run, and its changes of the target (lost_link.cc)
+  static absl::Status Refusal(absl::string_view what, const TopicPartition& partition, KafkaError error,
+                              const std::optional<std::string>& why);
+  static absl::Status FirstRefusal(absl::string_view what, const std::vector<RefusedPartition>& refused);
   // Applies the next committed metadata; the first call reads all. `patience`: 0 waits for a controller without end.
   asio::awaitable<absl::Status> ReadMetadata(std::chrono::seconds patience);
   // Waits until the controller knows that the link's broker is gone.
   asio::awaitable<absl::Status> WaitUntilFenced();
-  // Returns true if only the link's broker was in sync, and others are replicas too.
-  bool DependsOnLink(const AssignedPartition& partition) const;
-  void FindOrphans();
-  void AddElected();  // to the orphans
-  BrokerId LeaderOf(const Orphan& orphan) const;
-  // Completes the cut-overs of `promote --topic` that the link had begun. Returns whether there were any.
-  asio::awaitable<absl::StatusOr<bool>> CompletePromoted(bool dry_run);
   // Calls `step` until its result is no error that may pass: the controller notices a dead broker only after seconds.
   asio::awaitable<absl::Status> Persist(asio::awaitable<absl::Status> (LostLink::*step)());
-  void NoteHandedOver(const std::string& topic);
-  asio::awaitable<absl::Status> ChooseLeaders();
-  asio::awaitable<absl::Status> FindProducers();
-  void TellPlan() const;
-  void TellOfElection(size_t count) const;  // of the first orphans
   asio::awaitable<absl::Status> SkipProducerIds();
   asio::awaitable<absl::Status> Elect();
   asio::awaitable<absl::Status> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);
@@ -89,8 +88,31 @@ class LostLink {
   asio::awaitable<absl::Status> Leave(std::map<TopicPartition, std::vector<BrokerId>> wanted);
   asio::awaitable<absl::Status> AbortTransactions();
   asio::awaitable<absl::Status> Abort(const KnownProducer& producer);
-  asio::awaitable<void> RestoreSettings();
-  asio::awaitable<void> Unregister();
+  asio::awaitable<absl::Status> RestoreSettings();
+  asio::awaitable<absl::Status> Finish(bool dry_run);  // returns `unfinished_`, or unregisters the link's broker
+
+  // --- what there is to do (lost_link_plan.cc)
+  // Returns true if only the link's broker was in sync, and others are replicas too.
+  bool DependsOnLink(const AssignedPartition& partition) const;
+  // Returns true if the link's broker is the first of several replicas, and the topic has the settings of a copy.
+  bool IsCopyOfLink(const AssignedPartition& partition) const;
+  std::vector<BrokerId> OtherReplicas(const AssignedPartition& partition) const;  // those that are registered
+  void FindOrphans();
+  void AddElected();  // to the orphans
+  // Adds the copies that need no election, because a cut-over had let their followers into the ISR.
+  void AddLedCopies();
+  BrokerId LeaderOf(const Orphan& orphan) const;
+  void NoteHandedOver(const std::string& topic);
+  asio::awaitable<absl::Status> ChooseLeaders();
+  asio::awaitable<absl::Status> FindProducers();
+  void TellPlan() const;
+  void TellOfElection(size_t count) const;  // of the first orphans
+
+  // --- cut-overs that the link had begun (lost_link_begun.cc)
+  // Completes those of `promote --topic`. Returns whether there were any.
+  asio::awaitable<absl::StatusOr<bool>> CompletePromoted(bool dry_run);
+  // Returns an error if no coordinator of the target knows an open transaction of an orphan without `end`.
+  asio::awaitable<absl::Status> CheckNoTransactionHangs();
 
   asio::io_context& io_;
   const KraftMemberConfig& config_;
@@ -108,6 +130,7 @@ class LostLink {
   std::vector<Orphan> orphans_;  // the elected ones are last
   std::vector<KnownProducer> producers_;
   PromotedTopics handed_over_;
+  absl::Status unfinished_;  // the first failure that the election must not wait for
 };
 
 }  // namespace slipstream

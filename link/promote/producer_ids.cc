@@ -25,6 +25,9 @@ constexpr int64_t kBlocksOfConnection = 4;  // at least, else the connection is 
 constexpr std::chrono::seconds kSkipAtBrokerMax{60};
 constexpr std::chrono::milliseconds kAskAgain{10};
 
+// A passive `join` has no listeners, and stays fenced.
+bool MayServeClients(const RegisteredBroker& broker) { return !broker.is_link && !broker.listeners.empty(); }
+
 asio::awaitable<absl::Status> TakeIdsOfBroker(TaskGroup& tasks, Connection& connection, BrokerId id, int64_t highest) {
   SLIP_CO_RETURN_IF_ERROR(co_await connection.Open());
   const auto end = std::chrono::steady_clock::now() + kSkipAtBrokerMax;
@@ -62,18 +65,17 @@ ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts) {
 
 absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self) {
   for (const auto& [id, broker] : image.brokers())
-    if (id != self && !broker.is_link && broker.fenced && !broker.leaving)
+    if (id != self && MayServeClients(broker) && broker.fenced && !broker.leaving)
       return absl::FailedPreconditionError(absl::StrCat(
-          "broker ", id.value, " of the target is down or cut off. If it came back after the cut-over without a ",
-          "restart, new producers could lose records. Start it again first. If it is lost for good, remove it: ",
-          "kafka-cluster.sh unregister --id ", id.value));
+          "broker ", id.value, " of the target is down or cut off, and new producers could lose records if it ",
+          "returns without a restart. Restart it first, or unregister it if it is lost"));
   return absl::OkStatus();
 }
 
 std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self) {
   std::vector<BrokerId> absent;
   for (const auto& [id, broker] : image.brokers())
-    if (id != self && !broker.is_link && !broker.listeners.empty() && !image.IsAlive(id)) absent.push_back(id);
+    if (id != self && MayServeClients(broker) && !image.IsAlive(id)) absent.push_back(id);
   return absent;
 }
 

@@ -1,5 +1,5 @@
 // Keeps new producers of the target away from the producer ids that copied logs know. Each cluster counts its producers
-// from 0. If a new producer gets an id that a log knows, the log's leader takes its first records for repetitions, and
+// from 0. If a new producer gets an id that a log knows, the log's leader takes its first records for duplicates, and
 // drops them.
 #pragma once
 
@@ -76,7 +76,7 @@ class TargetProducerIds {
   }
   // Lets the controller give out only ids above `highest`, which is at most kProducerIdDistance beyond reach.
   asio::awaitable<absl::Status> SkipAtController(int64_t broker_epoch, int64_t highest);
-  // The same for a broker, which still has a block of lower ids. Fails at once when `is_gone` returns true.
+  // Uses up the broker's block of lower ids. Fails at once when `is_gone` returns true.
   asio::awaitable<absl::Status> SkipAtBroker(BrokerId id, Endpoint broker, int64_t highest,
                                              std::function<bool()> is_gone = nullptr);
 
@@ -88,7 +88,7 @@ class TargetProducerIds {
   const KraftMemberConfig& config_;
   const std::function<bool()> is_stopping_;
   int64_t next_ = 0;    // the controller gives out none below
-  int64_t first_ = -1;  // the same when FindNext was called first; -1: never
+  int64_t first_ = -1;  // `next_` after the first FindNext; -1: there was none
   absl::Status failure_;
 };
 

@@ -87,8 +87,13 @@ asio::awaitable<absl::Status> PositionFinder::CompareLogs(LinkedPartition& parti
   if (!partition.has_sound_log) SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost(partition, start));
   HostedPartition* const hosted = leadership_.Led(partition.copy.target);
   if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
+  // A failover does not wait for the requests above.
+  if (leadership_.IsHeld(partition.copy.target.topic)) co_return absl::AbortedError("a cut-over has stopped the copy");
   const PartitionUse use(hosted->users);
-  co_return co_await SetPosition(partition, *hosted, start, end);
+  partition.is_setting_position = true;
+  const absl::Status set = co_await SetPosition(partition, *hosted, start, end);
+  partition.is_setting_position = false;
+  co_return set;
 }
 
 // The link cannot fill a gap: a follower that has fetched past it would keep it.

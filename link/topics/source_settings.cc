@@ -31,12 +31,17 @@ asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector
   if (!std::ranges::all_of(copies, [&](const std::string& copy) { return known.contains(copy); }))
     stored = co_await ReadStoredSettings(target);
   if (stored.ok()) known.merge(*stored);
-  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic present, co_await ReadSettingsOf(target, copies));
+  UndescribedTopics undescribed;
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic present, co_await ReadSettingsOf(target, copies, &undescribed));
   Admin::SettingChanges changes;
   for (const auto& [copy, settings] : present)
     if (known.contains(copy)) changes[copy] = SettingsAfterCutOver(known.at(copy), settings);
   SLIP_CO_ASSIGN_OR_RETURN(RefusedSettings refused, co_await ChangeEachSetting(target, std::move(changes), present));
   absl::Status result = stored.status();
+  for (const auto& [copy, error] : undescribed)
+    if (IsRetriable(error))
+      result = absl::UnavailableError(
+          absl::StrCat("the target does not describe topic ", copy, ": ", KafkaErrorName(error)));
   for (const std::string& copy : copies) {
     if (!known.contains(copy))
       lines.push_back(
@@ -141,8 +146,9 @@ std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSet
   return changes;
 }
 
-asio::awaitable<void> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
-                                         std::function<void(const std::string&)> tell) {
+asio::awaitable<absl::Status> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
+                                                 absl::Status source_read,
+                                                 std::function<void(const std::string&)> tell) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   InterruptibleSleep pause(executor);
   std::vector<std::string> lines;
@@ -152,10 +158,14 @@ asio::awaitable<void> GiveSourceSettings(Admin& target, std::vector<std::string>
     lines.clear();
     given = co_await TryToGiveSettings(target, copies, known, lines);
   }
+  if (!std::ranges::all_of(copies, [&known](const std::string& copy) { return known.contains(copy); }))
+    if (IsRetriable(source_read)) KeepIncomplete(source_read, given);
+  if (IsRetriable(given)) co_return Annotate(given, "not all topics have the source's settings yet");
   if (lines.empty() && !given.ok())
     for (const std::string& copy : copies) lines.push_back(KeepsSettingsOfCopy(copy, given.message()));
   if (lines.empty()) tell("the topics have the source's settings");
   for (const std::string& line : lines) tell(line);
+  co_return absl::OkStatus();
 }
 
 }  // namespace slipstream

@@ -40,8 +40,10 @@ std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSet
                                                               const DescribedSettings& copy);
 
 // Gives these copies the settings in `known`, or else those that a link has stored in the target. Calls `tell` with a
-// line for each topic and setting that stays as it is, or with one that says that all have arrived.
-asio::awaitable<void> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
-                                         std::function<void(const std::string&)> tell);
+// line for each topic and setting that stays as it is, or with one that says that all have arrived. `source_read`: why
+// `known` may lack topics. Returns an error if a later call could give more; a lasting refusal is only told.
+asio::awaitable<absl::Status> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
+                                                 absl::Status source_read,
+                                                 std::function<void(const std::string&)> tell);
 
 }  // namespace slipstream

@@ -13,7 +13,7 @@
 namespace slipstream {
 namespace {
 
-// What topics that existed before must not keep: copies have these settings or the defaults.
+// Settings that a take-over replaces: copies have their own values, or the defaults.
 constexpr std::array<absl::string_view, 6> kReplaced = {"cleanup.policy",      "retention.ms",  "retention.bytes",
                                                         "min.insync.replicas", "segment.bytes", kUncleanElections};
 

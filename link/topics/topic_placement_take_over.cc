@@ -1,4 +1,4 @@
-// TopicPlacement: topics and partitions that the link has not created, and leads all the same.
+// TopicPlacement: taking the lead of topics and partitions that the link has not created.
 #include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 

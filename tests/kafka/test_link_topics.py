@@ -7,7 +7,7 @@ import time
 import urllib.request
 
 from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, write_config
-from kafka_cluster import free_port_range, wait_until
+from kafka_cluster import free_port_range, kafka_script, wait_until
 from kafka_wire import WireClient, int32, request
 from log_files import read_log
 from test_link import OURS, LinkTestCase
@@ -296,6 +296,25 @@ class PromoteStepsTest(TopicsTestCase):
             self.assertIn("broker 5 of the target is down, so down-needed-0 has 2 live replicas there and needs 3",
                           self.promote(config, extra=flags, expected=EXIT_RUNTIME).stderr)
         self.assertEqual(self.target.driver.describe("down-needed")[0]["isr"], [OURS])
+
+    def test_copies_that_have_a_leader_are_handed_over_without_the_link(self):
+        """A follower leads if the link's log dir is lost during a cut-over. Here an election gives that state."""
+        self.leave_transaction_open("led")
+        config = self.config("led")
+        link = self.link(config, "led")
+        self.assert_copied("led")
+        wait_until(lambda: self.target.driver.committed_offset("led", "slipstream-mirror-settings") == 0, "the stored settings")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        shutil.rmtree(self.work / "led")
+        wait_until(lambda: self.target.driver.leaders("led") == [-1], "no leader")
+        self.target.driver.elect_unclean("led", 0)
+        self.assertRegex(self.promote(config, extra=("--without-source",), expected=EXIT_RUNTIME).stderr,
+                         r"not complete.* open transaction of producer \d+ in led-0")
+        self.assert_promoted("led")
+        wait_until(lambda: "min.insync.replicas" not in self.target.driver.topic_settings("led"), "the source's settings")
+        kafka_script("run", "org.apache.kafka.tools.TransactionsCommand", "--bootstrap-server", self.target.address(1),
+                     "abort", "--topic", "led", "--partition", 0, "--start-offset", 0)
+        self.assertIn("has left the cluster", self.promote(config, extra=("--without-source",)).stdout)
 
     def remove_brokers(self, runs):
         self.target.driver.delete_all_topics()

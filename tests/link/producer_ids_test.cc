@@ -27,5 +27,21 @@ TEST(PlanSkippedIds, LaterTopicsSkipOnlyOnceTheRoomIsUsedUp) {
   EXPECT_EQ(PlanSkippedIds({.highest = 10'000'008, .promised = 10'000'007}), (ProducerIdPlan{10'000'008, true}));
 }
 
+TEST(CheckNoneIsCutOff, OnlyAFencedBrokerWithListenersCounts) {
+  constexpr BrokerId kAskingLink{100};
+  ClusterImage image(kAskingLink);
+  RegisterBrokerRecord record;
+  record.broker_id = BrokerId{7};
+  record.fenced = true;
+  image.Apply(record);  // a passive `join`
+  EXPECT_TRUE(CheckNoneIsCutOff(image, kAskingLink).ok());
+  EXPECT_TRUE(AbsentBrokers(image, kAskingLink).empty());
+  record.broker_id = BrokerId{8};
+  record.endpoints = {{.name = "BROKERS", .host = "inside", .port = 1}};
+  image.Apply(record);
+  EXPECT_TRUE(std::string(CheckNoneIsCutOff(image, kAskingLink).message()).starts_with("broker 8 "));
+  EXPECT_EQ(AbsentBrokers(image, kAskingLink), std::vector{BrokerId{8}});
+}
+
 }  // namespace
 }  // namespace slipstream

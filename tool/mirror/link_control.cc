@@ -13,11 +13,13 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/write.hpp>
+#include <chrono>
 #include <cstdio>
 #include <exception>
 #include <utility>
 
 #include "audit/judge.h"
+#include "log/async_event.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
@@ -29,6 +31,7 @@ using Socket = asio::local::stream_protocol;
 
 constexpr char kName[] = "slipstream-link.socket";
 constexpr size_t kLineBytesMax = 64 << 10;
+constexpr std::chrono::milliseconds kAcceptCommandAgain{100};
 constexpr absl::string_view kDone = "done", kFailed = "failed: ";
 constexpr absl::string_view kPromote = "promote", kDryRun = " --dry-run", kWithoutSource = " --without-source";
 constexpr absl::string_view kTopicInCommand = " --topic=";    // then a pattern in Base64, as it may have any character
@@ -77,9 +80,13 @@ void LinkControl::Close() {
 
 // Keeps the object: a command may run on after Close.
 asio::awaitable<void> LinkControl::Serve(std::shared_ptr<LinkControl> self) {
+  InterruptibleSleep pause(self->acceptor_.get_executor());
   while (self->acceptor_.is_open()) {
     auto [error, socket] = co_await self->acceptor_.async_accept(kAwait);
-    if (error) co_return;
+    if (error) {  // too many open files, or Close
+      if (self->acceptor_.is_open()) co_await pause.For(kAcceptCommandAgain);
+      continue;
+    }
     std::string command;
     const auto [read_error, size] =
         co_await asio::async_read_until(socket, asio::dynamic_buffer(command, kLineBytesMax), '\n', kAwait);

@@ -93,6 +93,7 @@ void LinkChecks::CheckDelivered(const Promise& promise, const std::vector<std::s
     if (!promise.Covers(name.topic) || delivered_.contains(name)) continue;
     const Offset promised = promise.ends.contains(name) && !promise.without_source ? promise.ends.at(name) : Offset{0};
     const bool has_topic = target_.controller().topics().contains(name.topic);
+    if (has_topic && name.partition == 0) CheckSettings(promise, name.topic, lines);
     if (target_.controller().Find(name) != nullptr)
       CheckHandedOver(name, std::max(promised, copied_[name]));
     else if (!promise.without_source && promise.ends.contains(name))
@@ -120,6 +121,18 @@ void LinkChecks::CheckHandedOver(const TopicPartition& name, Offset end) {
     if (!log.OpenTransactions().empty()) trace_.Report("OPEN", absl::StrCat(text, " has an open transaction"));
     CheckProducerIds(name, log);
   }
+}
+
+void LinkChecks::CheckSettings(const Promise& promise, const std::string& topic,
+                               const std::vector<std::string>& lines) {
+  const bool was_never_stored = std::ranges::any_of(lines, [&topic](const std::string& line) {
+    return line.starts_with(absl::StrCat("topic ", topic, " ")) && absl::StrContains(line, "no link has stored");
+  });
+  if (promise.without_source && was_never_stored) return;
+  const std::map<std::string, std::string>& has = target_.controller().topics().at(topic).settings;
+  for (const auto& [setting, value] : source_.controller().topics().at(topic).settings)
+    if (!has.contains(setting) || has.at(setting) != value)
+      trace_.Report("SETTINGS", absl::StrCat("after promote, ", topic, " lacks ", setting, "=", value));
 }
 
 void LinkChecks::CheckProducerIds(const TopicPartition& name, const ReplicaLog& log) {

@@ -52,6 +52,7 @@ class LinkChecks {
   bool IsCopy(const std::string& topic) const;
   std::vector<TopicPartition> SourcePartitions() const;
   void CheckHandedOver(const TopicPartition& name, Offset end);
+  void CheckSettings(const Promise& promise, const std::string& topic, const std::vector<std::string>& lines);
   void CheckProducerIds(const TopicPartition& name, const ReplicaLog& log);
   std::optional<sim::Violation> CheckReplicas(const TopicPartition& name, size_t least, size_t most) const;
 

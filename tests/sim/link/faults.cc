@@ -124,6 +124,12 @@ void Faults::SetTrap(std::function<bool()> has_begun) {
   trap_ = {.lines = after == 0 ? random.Between(1, 6) : 0,
            .requests = random.Chance({1, 4}) ? 0 : random.Between(1, after == 1 ? 120 : 40),
            .is_due = after == 2 ? std::move(has_begun) : [] { return true; }};
+  target_.controller().times_out_settings = options_.times_out_settings;
+}
+
+void Faults::RemoveTrap() {
+  trap_.reset();
+  target_.controller().times_out_settings = false;
 }
 
 void Faults::OnLineOfPromote() {

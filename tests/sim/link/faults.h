@@ -27,7 +27,7 @@ class Faults {
   // Lets one fault hit the promote that starts now, some requests after its start, one of its lines, or `has_begun`.
   void SetTrap(std::function<bool()> has_begun);
   void OnLineOfPromote();
-  void RemoveTrap() { trap_.reset(); }
+  void RemoveTrap();
 
   void LoseBroker();  // of the target, unless one is lost already
   void ReturnBroker() { lost_broker_.reset(); }

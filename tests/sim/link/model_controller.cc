@@ -351,10 +351,10 @@ void ModelController::Handle(const CreatePartitionsRequest& request, CreateParti
 
 void ModelController::Handle(const IncrementalAlterConfigsRequest& request, IncrementalAlterConfigsResponse& response) {
   for (const IncrementalAlterConfigsResource& resource : request.resources) {
-    const bool is_known = topics_.contains(resource.resource_name);
-    response.responses.push_back({is_known ? KafkaError::kNone : KafkaError::kUnknownTopicOrPartition, std::nullopt,
-                                  resource.resource_type, resource.resource_name});
-    if (!is_known || request.validate_only) continue;
+    KafkaError error = times_out_settings ? KafkaError::kRequestTimedOut : KafkaError::kNone;
+    if (!topics_.contains(resource.resource_name)) error = KafkaError::kUnknownTopicOrPartition;
+    response.responses.push_back({error, std::nullopt, resource.resource_type, resource.resource_name});
+    if (error != KafkaError::kNone || request.validate_only) continue;
     for (const IncrementalAlterableConfig& setting : resource.configs)
       Set(resource.resource_name, setting.name,
           setting.config_operation == ConfigOperation::kSet ? setting.value : std::nullopt);

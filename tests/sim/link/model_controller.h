@@ -72,6 +72,7 @@ class ModelController {
   // Kafka 4.1 completes a reassignment once all its replicas are in sync. False, as in Kafka's later sources: it waits
   // for the new ones, and for all only if they become fewer. No scene checks that.
   bool awaits_all_replicas = true;
+  bool times_out_settings = false;  // as a broker responds that cannot reach the controller
   std::function<void(const TopicPartition&)> on_partition = [](const TopicPartition&) {};  // it is new, or has changed
   std::function<void()> on_record = [] {};                                                 // in the metadata log
 

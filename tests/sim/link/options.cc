@@ -45,6 +45,7 @@ LinkOptions LinkOptions::Draw(uint64_t seed) {
   o.disturbed_tries = static_cast<int32_t>(random.Between(0, 3));
   o.loses_broker_first = random.Chance({1, 3});
   o.target.awaits_all_replicas = random.Chance({1, 2});
+  o.times_out_settings = random.Chance({1, 6});
   return o;
 }
 
@@ -62,7 +63,8 @@ std::string LinkOptions::ToString() const {
       text(network.slow), ", lost ", text(network.lost), "; after ", copies_for.count(), " ms ",
       settles_first ? "it settles, then " : "", is_careless ? "careless " : "",
       promotes_one_topic ? "promote --topic, then " : "", without_source ? "promote --without-source" : "promote", ", ",
-      disturbed_tries, " tries disturbed", loses_broker_first ? ", a broker down" : "");
+      disturbed_tries, " tries disturbed", loses_broker_first ? ", a broker down" : "",
+      times_out_settings ? ", settings time out" : "");
 }
 
 }  // namespace slipstream::link_sim

@@ -45,6 +45,7 @@ struct LinkOptions {
   bool is_careless = false;         // the source's clients still write at the first try
   int32_t disturbed_tries = 0;      // of each promote, before the faults end
   bool loses_broker_first = false;  // it stays down until the promote has ended or refused
+  bool times_out_settings = false;  // the target changes none during a disturbed try
 };
 
 }  // namespace slipstream::link_sim
