@@ -180,8 +180,10 @@ asio::awaitable<absl::Status> CutOver::GiveAway() {
   link_.GiveCopiesAway(chosen_);
   SLIP_CO_RETURN_IF_ERROR(
       co_await WaitForAll([this] { return handed_.FirstNotGivenAway(); }, "the target's own brokers do not lead it"));
-  tell_("the target's own brokers lead: clients may write there now");
+  const std::set<BrokerId> silent = co_await FindSilentBrokers();  // one may have died since the check
+  TellOfSilentBrokers(silent);
   TellOfAbsentBrokers();
+  tell_("the target's own brokers lead: clients may write there now");
   co_return absl::OkStatus();
 }
 

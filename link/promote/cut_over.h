@@ -98,8 +98,14 @@ class CutOver {
   // Names a partition that has too few live replicas for clients to write to it; nullopt: there is none.
   std::optional<std::string> DescribeUnwritable() const;
   absl::Status CheckBrokers() const;
+  // Returns the brokers that the controller takes for alive, and that do not respond to a new connection.
+  asio::awaitable<std::set<BrokerId>> FindSilentBrokers();
+  // Waits until each of them responds or is fenced, which takes broker.session.timeout.ms after a kill.
+  asio::awaitable<absl::Status> WaitForSilentBrokers();
   asio::awaitable<absl::Status> CheckMayReassign();
-  void TellOfAbsentBrokers();  // names each broker only once
+  // Both name each broker only once.
+  void TellOfAbsentBrokers();
+  void TellOfSilentBrokers(const std::set<BrokerId>& silent);
 
   // --- audits (cut_over_audit.cc)
   LinkAuditOrder AuditOrder(LinkAuditOrder::Moment moment) const;

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "audit/judge.h"
@@ -17,7 +18,9 @@ namespace {
 
 constexpr std::chrono::seconds kFindSourceWait{5};  // for a link that has just started
 constexpr std::chrono::seconds kPassingWait{15};    // for a trouble that may pass, such as an election at the source
-constexpr std::chrono::seconds kAskForRightWait{3};
+constexpr std::chrono::seconds kAskForRightWait{3}, kBrokerResponseWait{3};
+constexpr std::chrono::seconds kFencingWait{15};
+constexpr std::chrono::milliseconds kAskBrokersAgain{500};
 constexpr char kMinInSync[] = "min.insync.replicas";
 
 asio::awaitable<void> CancelGroupAfter(TaskGroup& tasks, std::chrono::seconds limit) {
@@ -135,6 +138,7 @@ asio::awaitable<absl::Status> CutOver::CheckFinishedTopics() {
 asio::awaitable<absl::Status> CutOver::Check() {
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilentBrokers());
   const std::function<bool()> has_others = [this] { return !parts_.member.OtherBrokers().empty(); };
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(has_others, "no other broker of the target is alive"));
   SLIP_CO_RETURN_IF_ERROR(CheckBrokers());
@@ -210,6 +214,37 @@ absl::Status CutOver::CheckBrokers() const {
   return absl::FailedPreconditionError(absl::StrCat(*unwritable, "; start that broker first"));
 }
 
+asio::awaitable<std::set<BrokerId>> CutOver::FindSilentBrokers() {
+  TaskGroup limit(tasks_), asking(parts_.io);
+  const ClusterMetadata others{.brokers = parts_.member.OtherBrokers()};
+  Admin target(limit, parts_.member.config().replicas.client, others, "target");
+  std::set<BrokerId> silent;
+  const auto ask = [&](BrokerId broker) -> asio::awaitable<void> {
+    const absl::StatusOr<std::shared_ptr<Connection>> connection = co_await target.ConnectTo(broker);
+    if (!connection.ok()) silent.insert(broker);
+  };
+  limit.Spawn(CancelGroupAfter(limit, kBrokerResponseWait));
+  for (const auto& [broker, endpoint] : others.brokers) asking.Spawn(ask(broker));
+  co_await asking.WaitForAll();
+  limit.Cancel();
+  co_await limit.WaitForAll();
+  std::erase_if(silent, [this](BrokerId broker) { return link_.stopping() || !parts_.member.image().IsAlive(broker); });
+  co_return silent;
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForSilentBrokers() {
+  const TimePoint end = std::chrono::steady_clock::now() + kFencingWait;
+  InterruptibleSleep pause(tasks_);
+  std::set<BrokerId> silent = co_await FindSilentBrokers();
+  while (!silent.empty() && std::chrono::steady_clock::now() < end) {
+    co_await pause.For(kAskBrokersAgain);
+    silent = co_await FindSilentBrokers();
+  }
+  if (link_.stopping()) co_return absl::CancelledError("the link was stopped");
+  TellOfSilentBrokers(silent);
+  co_return absl::OkStatus();
+}
+
 // Names a partition that cannot exist, which changes nothing: the controller checks the permission first.
 asio::awaitable<absl::Status> CutOver::CheckMayReassign() {
   std::map<TopicPartition, std::vector<BrokerId>> none;
@@ -228,6 +263,11 @@ asio::awaitable<absl::Status> CutOver::CheckMayReassign() {
 
 void CutOver::TellOfAbsentBrokers() {
   for (const BrokerId broker : AbsentBrokers(parts_.member.image(), parts_.self))
+    if (told_absent_.insert(broker).second) tell_(DescribeAbsentBroker(broker));
+}
+
+void CutOver::TellOfSilentBrokers(const std::set<BrokerId>& silent) {
+  for (const BrokerId broker : silent)
     if (told_absent_.insert(broker).second) tell_(DescribeAbsentBroker(broker));
 }
 
