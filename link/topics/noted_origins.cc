@@ -16,8 +16,6 @@
 namespace slipstream {
 namespace {
 
-constexpr char kOriginLine[] = "origin";  // then CLUSTER TOPIC SECONDS
-
 bool HasOnlyFirstInSync(const MetadataResponsePartition& partition) {
   return partition.replica_nodes.size() > 1 && std::ranges::all_of(partition.isr_nodes, [&](BrokerId replica) {
            return replica == partition.replica_nodes.front();

@@ -11,12 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "mirror/position/link_origin.h"
 #include "session/admin/admin.h"
 
 namespace slipstream {
 
-// The groups in which a link keeps what must outlast its disk: as committed offsets in the target, with their metadata.
-inline constexpr char kSettingsGroup[] = "slipstream-mirror-settings";  // stored_settings.h
+// A link keeps what must outlast its disk as committed offsets in the target, with their metadata: in this group, and
+// in kSettingsGroup (stored_settings.h).
 inline constexpr char kPromotedGroup[] = "slipstream-mirror-promoted";  // promoted_notes.h
 
 struct NotedOrigin {

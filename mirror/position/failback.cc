@@ -13,6 +13,7 @@
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "log/trouble.h"
+#include "mirror/position/link_origin.h"
 #include "mirror/position/open_question.h"
 #include "mirror/position/same_offsets.h"
 #include "mirror/position/way_back.h"
@@ -24,6 +25,18 @@ namespace {
 std::string AsShellWord(const std::string& text) {
   const auto is_plain = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("+,-./:=@_", c); };
   return absl::c_all_of(text, is_plain) ? text : absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
+}
+
+// Returns true if a link has noted in `source` that its topic `copy` came from `original` of `cluster`.
+asio::awaitable<absl::StatusOr<bool>> IsCopyByLink(Admin& source, std::string copy, std::string cluster,
+                                                   std::string original) {
+  const absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> topics = co_await source.ReadOffsets(kSettingsGroup);
+  if (IsWithoutGroups(topics.status())) co_return false;
+  if (!topics.ok()) co_return topics.status();
+  for (const FetchedOffsetsOfTopic& topic : *topics)
+    for (const FetchedOffset& offset : topic.partitions)
+      if (topic.name == copy && NamesLinkOrigin(offset.metadata.value_or(""), cluster, original)) co_return true;
+  co_return false;
 }
 
 }  // namespace
@@ -81,6 +94,21 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUpA
   ExactCopyCaller caller;
   caller.on_open = [&](const absl::Status& why) { ReportWait(from, why); };
   caller.may_be_compacted = [&] { return MayBeCompacted(from.topic); };
+  caller.was_linked = [&]() -> asio::awaitable<absl::StatusOr<bool>> {
+    if (config_.names.GetsPrefix(from.topic)) co_return false;
+    const absl::StatusOr<bool> is_copy =
+        co_await IsCopyByLink(source_, from.topic, clusters_.target().cluster_id, partition.target.topic);
+    if (!is_copy.ok()) ReportWait(from, is_copy.status());
+    co_return is_copy;
+  };
+  caller.on_unproven = [&](Offset end) {
+    const std::string text = absl::StrCat(
+        from.ToString(), ": the mirror cannot tell whether the target's records below offset ", end.value,
+        " were copied before the failover, because the source has removed those offsets; they are not saved");
+    if (reported_.insert(text).second)
+      notice_(
+          {.kind = NoticeKind::kPartition, .severity = NoticeSeverity::kWarning, .text = text, .partitions = {from}});
+  };
   co_return co_await FindExactCopy(readers_.source, from, readers_.target, partition.target, caller);
 }
 

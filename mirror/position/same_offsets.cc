@@ -138,6 +138,27 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionAtCommonEnd(const Parted
   co_return position;
 }
 
+// For logs without a common batch: the partition was empty at the failover, or those batches were deleted since.
+// `logs.common_end` is the later one of the two log start offsets.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> PositionWithoutCommonBatch(
+    const PartedLogs& logs, Offset source_start, const ExactCopyCaller& caller) {
+  if (logs.target_start >= logs.target_end) co_return std::nullopt;
+  SLIP_CO_ASSIGN_OR_RETURN(const bool was_linked, co_await caller.was_linked());
+  if (!was_linked) co_return std::nullopt;
+  const bool may_be_compacted = co_await caller.may_be_compacted();  // then the source may have had any of them
+  const Offset own_from = may_be_compacted ? logs.target_end : std::min(logs.common_end, logs.target_end);
+  if (logs.target_start < own_from) caller.on_unproven(own_from);
+  const absl::StatusOr<bool> has_own = co_await HasRecords(logs.target, logs.to, own_from, logs.target_end);
+  if (!has_own.ok()) co_return has_own.status();
+  if (!*has_own) co_return std::nullopt;
+  MirrorPosition position{.source_next = source_start, .last_epoch = {}, .target_end = logs.target_end, .producer = {}};
+  position.is_jump = true;
+  position.has_gap = source_start > Offset{0};  // the logs may have parted before
+  position.question = OpenQuestion::kAhead;
+  position.ahead_from = own_from;
+  co_return std::optional(std::move(position));
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(PartitionReader& source,
@@ -165,9 +186,9 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
     if (!same_to && rows->has_cleaned_abort) same_to = start;
     break;
   }
-  if (!same_to) co_return std::nullopt;
-  const PartedLogs logs{source,     target,       std::move(from), std::move(to),          *same_to,
+  const PartedLogs logs{source,     target,       std::move(from), std::move(to),          same_to.value_or(start),
                         source_end, target_start, target_end,      caller.may_be_compacted};
+  if (!same_to) co_return co_await PositionWithoutCommonBatch(logs, source_start, caller);
   SLIP_CO_ASSIGN_OR_RETURN(MirrorPosition position, co_await PositionAtCommonEnd(logs));
   co_return std::optional(std::move(position));
 }

@@ -255,13 +255,14 @@ void TopicPreparer::BeginWaiting(const std::string& topic, bool is_copied) {
                                         [](const auto& entry) { return entry.second == CopyEvidence::kForeign; });
       if (further == end) continue;  // the others are not compared yet
       foreign = &partition;
-      control_.StopPartition(
-          partition, MirrorState::kDiverged,
-          absl::FailedPreconditionError(absl::StrCat(
-              "nothing is written to topic ", partition.target.topic,
-              " of the target, because it is no copy: ", further->first.ToString(),
-              " has records, and the source has no such partition, unless its topic was created again with fewer; ",
-              HowToCopyAgain(partition.target.topic, clusters_.target()))));
+      control_.StopPartition(partition, MirrorState::kDiverged,
+                             absl::FailedPreconditionError(
+                                 absl::StrCat("nothing is written to topic ", partition.target.topic,
+                                              " of the target, because it is no copy: ", further->first.ToString(),
+                                              " has records, and the source has no such partition. After a failover, "
+                                              "add it at the source and start again; ",
+                                              "if the source's topic was created again with fewer, ",
+                                              HowToCopyAgain(partition.target.topic, clusters_.target()))));
     } else {  // that one is reported
       control_.Detach(partition);
       partition.BecomeTroubled(MirrorState::kDiverged,

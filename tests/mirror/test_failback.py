@@ -184,6 +184,31 @@ class FailbackTest(TwoLeadersTestCase):
         self.fail_over([row(7, 0), row(7, 1), marker(7, COMMIT)], [None, None, aborted_by_promote(7), plain("after")])
         self.assertIn("2 records written", self.replay(self.mirror("--start-at", "common-end")).stdout)
 
+    def test_logs_without_a_common_batch_are_judged_by_the_links_note(self):
+        """The copy was empty at the failover, or the clusters have deleted the common records since."""
+        common, late, after = ([plain(f"{word} {number}") for number in range(3)] for word in ("common", "late", "after"))
+        cases = [  # both logs, their log start offsets, the saved records, and the offset below which the mirror cannot tell
+            (late, [], 0, 0, late, None), (late, after, 0, 0, late, None), (common + late, common + after, 3, 3, late, None),
+            (common + late, common + after, 0, 4, late[1:], 4), (common + late, common + after + after, 0, 6, [], 6)]
+        self.target = self.with_logs(self.target, {"orders": [case[0] for case in cases]})
+        self.source = self.with_logs(self.source, {"parted": [case[1] for case in cases]})
+        for number, (_, _, old_start, new_start, _, _) in enumerate(cases):
+            self.target.delete_records("orders", number, old_start)
+            self.source.delete_records("parted", number, new_start)
+        flags = ("--exclude", "orders", "--rename", "parted=orders", "--on-gap", "continue")
+        self.assertNotIn("never copied", self.mirror(*flags, expected=EXIT_RUNTIME).stderr, "no link has noted an origin")
+        cluster = re.search(r"cluster.id=(\S+)", (self.target.log_dir / "meta.properties").read_text())[1]
+        self.source.commit("slipstream-mirror-settings", "parted", 0, 0, f"own retention.ms=-1\norigin {cluster} orders 1\n")
+        self.assertIn("that were never copied", self.mirror(*flags, expected=EXIT_RUNTIME).stderr)
+        run = self.mirror(*flags, "--start-at", "common-end")
+        self.replay(run)
+        unproven = {int(number): int(end) for number, end in re.findall(r"parted-(\d): the mirror cannot tell .* below offset (\d+)", run.stderr)}
+        for number, (old, new, old_start, new_start, saved, unproven_to) in enumerate(cases):
+            with self.subTest(number):
+                self.assertEqual(list(self.source.read("parted", number).values()), committed(new[new_start:] + saved))
+                self.assertEqual(list(self.target.read("orders", number).values()), committed(old[old_start:] + new[new_start:]))
+                self.assertEqual(unproven.get(number), unproven_to)
+
     def test_older_records_are_not_read(self):
         """The producer's previous transaction lies before them."""
         common = [row(7, 0), marker(7, COMMIT), *(plain(f"{number:100}") for number in range(1000)), row(7, 1), plain("last")]
