@@ -14,6 +14,8 @@
 namespace slipstream {
 namespace {
 
+constexpr char kWeekMs[] = "604800000";  // Kafka's default of segment.ms
+
 absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic, SourceDescriber::SettingFilter also) {
   if (topic.error_code != KafkaError::kNone) {
     const std::string text = absl::StrCat("the source responds ", KafkaErrorName(topic.error_code));
@@ -25,9 +27,11 @@ absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic, Sou
   TopicSettings settings;
   for (const DescribeConfigsResourceResult& setting : topic.configs) {
     const auto source = static_cast<ConfigSource>(setting.config_source);
-    // Another cluster has other defaults. Kafka also says "default" for what comes from log.retention.hours.
+    // Another cluster has other defaults. Kafka also says "default" for what comes from log.retention.hours and
+    // log.roll.hours.
     const bool matters_if_set = setting.name == "max.message.bytes" || (also != nullptr && also(setting.name));
-    const bool matters = DecidesAboutDeletion(setting.name) || (matters_if_set && source != ConfigSource::kDefault);
+    const bool is_set = source != ConfigSource::kDefault || (setting.name == "segment.ms" && setting.value != kWeekMs);
+    const bool matters = DecidesAboutDeletion(setting.name) || (matters_if_set && is_set);
     if (setting.value && (source == ConfigSource::kTopic || matters)) settings[setting.name] = *setting.value;
   }
   return settings;

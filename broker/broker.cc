@@ -43,11 +43,18 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::OpenBeside(const Broker& first, 
 
 absl::Status Broker::CheckLogs(const BrokerConfig& config) {
   for (const std::string& line : logs_->LoadNotices()) notice_(line);
-  return config.is_member ? DeleteUnfinishedLogs(*logs_) : absl::OkStatus();
+  if (!config.is_member || config.keeps_logs_without_id) return absl::OkStatus();
+  SLIP_RETURN_IF_ERROR(DeleteUnfinishedLogs(*logs_));
+  return AssignMissingTopicIds(*logs_);
 }
 
 absl::Status Broker::OpenParts(FileIo& files, const BrokerConfig& config) {
-  SLIP_ASSIGN_OR_RETURN(catalog_, TopicCatalog::Open(*logs_, files, logs_->online_directories().front()));
+  const std::filesystem::path log_dir = logs_->online_directories().front();
+  if (config.is_member) {
+    catalog_ = TopicCatalog::OpenEmpty(*logs_, files, log_dir);
+  } else {
+    SLIP_ASSIGN_OR_RETURN(catalog_, TopicCatalog::Open(*logs_, files, log_dir));
+  }
   maintenance_ = std::make_unique<LedLogMaintenance>(io_, queue_, *logs_, *catalog_, config.compaction, notice_);
   service_ = std::make_unique<LeaderService>(
       *catalog_, queue_, MetadataConfig{.advertised = {}, .broker = config.id, .auto_create = config.auto_create},

@@ -38,6 +38,7 @@ struct StoppedReplica {
   bool keep_files = false;       // with delete_records: no decision of the controller says so, so set the log aside
   Uuid topic_id = {};            // a replica of another topic stays as it is; zero: whichever this broker has
   int32_t partition_epoch = -1;  // of the state that has removed it, which needs `topic_id`; below 0: unknown
+  bool is_moved = false;         // with delete_records: other brokers may go on with the topic
 };
 
 struct MetadataDelta {

@@ -63,6 +63,13 @@ void ReplicaManager::Report(const TopicPartition& partition, absl::string_view w
            .trouble = trouble});
 }
 
+void ReplicaManager::Warn(const TopicPartition& partition, absl::string_view what) {
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.ToString(), what),
+           .partitions = {partition}});
+}
+
 void ReplicaManager::Close() {
   closed_ = true;
   pause_.Interrupt();
@@ -105,17 +112,23 @@ KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError
 
 KafkaError ReplicaManager::Admit(const AssignedPartition& state) {
   const bool is_late = IsFencedOut(state);  // then it must not replace the state that waits for its log
+  if (is_late) WarnIfTopicIsAliveElsewhere(state);
   if (undeleted_.contains(state.partition)) {
-    if (!is_late) NoteState(state);
-    if (!is_late) without_log_.insert_or_assign(state.partition, state);
+    if (!is_late) {
+      NoteState(state);
+      without_log_.insert_or_assign(state.partition, state);
+    }
     return KafkaError::kKafkaStorageError;
   }
   if (is_late) return KafkaError::kStaleControllerEpoch;
   const KafkaError error = Check(state);
-  if (error != KafkaError::kNone) without_log_.erase(state.partition);
+  const bool is_rival = config_.takes_all_states && error == KafkaError::kInconsistentTopicId;
+  if (error != KafkaError::kNone && !is_rival) without_log_.erase(state.partition);
   // A state that gives this broker no role outdates the earlier ones too.
   if (error == KafkaError::kNone || (config_.takes_all_states && error != KafkaError::kStaleControllerEpoch))
     NoteState(state);
+  if (config_.takes_all_states && (error == KafkaError::kNone || error == KafkaError::kUnknownTopicOrPartition))
+    config_.fences->NoteUse(state.partition, error == KafkaError::kNone ? state.topic_id : Uuid{});
   return error;
 }
 

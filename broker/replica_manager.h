@@ -49,8 +49,8 @@ struct ReplicaManagerConfig {
   // For a controller whose states may come late or twice. nullptr: they come in order, as in KRaft's log.
   std::shared_ptr<ReplicaFences> fences = {};
   // True: nothing but states may tell this broker that it has lost a replica. So a state without it ends its role, and
-  // one with another topic id makes CheckTopicId fail until one of the two ids is deleted. REQUIRES: there are
-  // `fences`, and no other thread uses them or the logs while the manager is constructed.
+  // one with another topic id makes CheckTopicId fail for the whole topic until one of the two ids is deleted.
+  // REQUIRES: there are `fences`, and no other thread uses them or the logs while the manager is constructed.
   bool takes_all_states = false;
   IoQueue* queue = nullptr;  // creates logs and saves the fences; nullptr: the manager's own thread does
 };
@@ -130,10 +130,15 @@ class ReplicaManager {
 
   // In replica_manager_stops.cc.
   void RecallFences();
+  void RestoreTopicId(PartitionLog& log);
   const AssignedPartition* LastStateOf(const TopicPartition& partition) const;  // nullptr: none since the start
   Uuid TopicIdOf(const TopicPartition& partition) const;                        // zero: unknown
   const ReplicaFence* FenceOf(const TopicPartition& partition, const Uuid& topic_id) const;  // nullptr: none
+  // Returns the id that the state's topic has here, if it is another one; else zero.
+  Uuid OtherTopicId(const AssignedPartition& state) const;
   bool IsFencedOut(const AssignedPartition& state) const;
+  void WarnIfTopicIsAliveElsewhere(const AssignedPartition& state);
+  bool KeepsLaterLog(const StoppedReplica& stop);  // reports it if so
   bool IsStale(const StoppedReplica& stop, bool is_of_other_topic) const;
   void RaiseFence(const StoppedReplica& stop);
   void NoteState(const AssignedPartition& state, const Uuid& rival_of = {});
@@ -156,6 +161,7 @@ class ReplicaManager {
   // Opens the log, and adds to `changes` what the state demands. `place`: that of the state in its delta.
   KafkaError PlanRole(const AssignedPartition& state, size_t place, RoleChanges& changes);
   void Report(const TopicPartition& partition, absl::string_view what, std::optional<TroubleKind> trouble);
+  void Warn(const TopicPartition& partition, absl::string_view what);
   // Reports once why the log in the log dir cannot be used. Returns `error`.
   KafkaError RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why,
                        std::optional<TroubleKind> trouble = std::nullopt);

@@ -11,7 +11,7 @@ namespace {
 
 std::string ExplainTwoTopicIds(const Uuid& own, const Uuid& other) {
   return absl::StrCat("its topic has id ", own.ToString(), " on this broker, and a state names id ", other.ToString(),
-                      "; pass the last state of the one that was deleted to Remove");
+                      "; pass the last state of the one that was deleted to Remove, or call Delete if it is the first");
 }
 
 }  // namespace
@@ -19,11 +19,20 @@ std::string ExplainTwoTopicIds(const Uuid& own, const Uuid& other) {
 // Reads cannot ask the fences, which other threads may be changing.
 void ReplicaManager::RecallFences() {
   for (const TopicPartition& partition : logs_.partitions()) {
+    RestoreTopicId(*logs_.Find(partition));
     const Uuid own = TopicIdOf(partition);
     const ReplicaFence* const fence = FenceOf(partition, own);
     if (fence != nullptr && fence->is_removed) left_before_start_.insert(partition);
     if (config_.fences->FindRival(partition, own)) contested_.insert(partition);
   }
+}
+
+// Without it the log takes the id of its first state, which may be of a later topic.
+void ReplicaManager::RestoreTopicId(PartitionLog& log) {
+  const Uuid id = log.topic_id() ? Uuid{} : config_.fences->FindSoleId(log.partition());
+  if (!id.IsZero() && log.AssignTopicId(id).ok())
+    Warn(log.partition(),
+         absl::StrCat(" had no partition.metadata; it got the topic id of its last state, ", id.ToString()));
 }
 
 const AssignedPartition* ReplicaManager::LastStateOf(const TopicPartition& partition) const {
@@ -42,21 +51,46 @@ const ReplicaFence* ReplicaManager::FenceOf(const TopicPartition& partition, con
   return config_.fences == nullptr ? nullptr : config_.fences->Find(partition, topic_id);
 }
 
+Uuid ReplicaManager::OtherTopicId(const AssignedPartition& state) const {
+  if (!config_.takes_all_states) return {};
+  Uuid id = TopicIdOf(state.partition);
+  if ((id.IsZero() || id == state.topic_id) && state.HasReplica(config_.broker))
+    id = config_.fences->IdInUse(state.partition.topic);
+  return id == state.topic_id ? Uuid{} : id;
+}
+
 bool ReplicaManager::IsFencedOut(const AssignedPartition& state) const {
+  // Topic ids have no order. But this one was deleted, or was known before and still wants nothing here.
+  const Uuid own = OtherTopicId(state);
+  if (!own.IsZero() && config_.fences->IsTopicDeleted(state.partition.topic, state.topic_id)) return true;
   const ReplicaFence* const fence = FenceOf(state.partition, state.topic_id);
   if (fence == nullptr) return false;
-  const Uuid own = TopicIdOf(state.partition);
-  // Topic ids have no order. But this one was deleted here, or was known before and still wants nothing here.
-  const bool is_of_earlier_topic = !own.IsZero() && own != state.topic_id &&
-                                   (fence->deleted_in || (fence->rival_of != own && !state.HasReplica(config_.broker)));
+  if (!own.IsZero() && !state.HasReplica(config_.broker) && (fence->deleted_in || fence->rival_of != own)) return true;
   const bool has_log = logs_.Find(state.partition) != nullptr && !undeleted_.contains(state.partition);
-  return (is_of_earlier_topic && config_.takes_all_states) || FencesOut(*fence, state, config_.broker, has_log);
+  return FencesOut(*fence, state, config_.broker, has_log);
+}
+
+// Either topic may be the deleted one. Requests go on, since no removal may follow for a topic without a replica here.
+void ReplicaManager::WarnIfTopicIsAliveElsewhere(const AssignedPartition& state) {
+  const Uuid own = OtherTopicId(state);
+  const ReplicaFence* const fence = own.IsZero() ? nullptr : FenceOf(state.partition, state.topic_id);
+  if (fence == nullptr || fence->rival_of == own ||
+      std::pair(state.leader_epoch, state.partition_epoch) <= std::pair(fence->leader_epoch, fence->partition_epoch) ||
+      config_.fences->IsTopicDeleted(state.partition.topic, state.topic_id))
+    return;
+  NoteState(state);
+  Warn(state.partition,
+       absl::StrCat(" has topic id ", own.ToString(), " on this broker, and id ", state.topic_id.ToString(),
+                    " on others; if the first was deleted, pass its last state to Remove"));
 }
 
 KafkaError ReplicaManager::CheckTopicId(const TopicPartition& partition, const Uuid& topic_id) const {
-  if (topic_id.IsZero()) return contested_.contains(partition) ? KafkaError::kInconsistentTopicId : KafkaError::kNone;
+  if (topic_id.IsZero() && contested_.contains(partition)) return KafkaError::kInconsistentTopicId;
+  if (topic_id.IsZero() && !(config_.takes_all_states && config_.fences->has_rivals())) return KafkaError::kNone;
   const auto known = replicas_.find(partition);
-  const bool is_other = known != replicas_.end() && known->second.state.topic_id != topic_id;
+  if (known == replicas_.end()) return KafkaError::kNone;
+  const Uuid& own = known->second.state.topic_id;
+  const bool is_other = topic_id.IsZero() ? config_.fences->HasRival(partition.topic, own) : own != topic_id;
   return is_other ? KafkaError::kInconsistentTopicId : KafkaError::kNone;
 }
 
@@ -68,21 +102,18 @@ bool ReplicaManager::HasLeft(const TopicPartition& partition) const {
 
 KafkaError ReplicaManager::CheckTopic(const AssignedPartition& state) {
   const TopicPartition& partition = state.partition;
-  const auto is_other = [&](const Uuid& id) {
-    return !id.IsZero() && !state.topic_id.IsZero() && id != state.topic_id;
-  };
+  if (config_.takes_all_states) {
+    const Uuid own = OtherTopicId(state);
+    if (own.IsZero()) return KafkaError::kNone;
+    NoteState(state, /*rival_of=*/own);
+    UpdateContest(partition);
+    return RefuseLog(partition, KafkaError::kInconsistentTopicId, ExplainTwoTopicIds(own, state.topic_id));
+  }
   const bool is_known = replicas_.contains(partition);
   const PartitionLog* const log = logs_.Find(partition);
   Uuid id = is_known ? TopicIdOf(partition) : log == nullptr ? Uuid{} : log->topic_id().value_or(Uuid{});
-  if (config_.takes_all_states && is_other(id)) {
-    NoteState(state, /*rival_of=*/id);
-    UpdateContest(partition);
-    return KafkaError::kInconsistentTopicId;
-  }
   if (const HostedTopic* const topic = catalog_.Find(partition.topic); topic != nullptr && !is_known) id = topic->id;
-  if (!is_other(id)) return KafkaError::kNone;
-  if (config_.takes_all_states)
-    return RefuseLog(partition, KafkaError::kInconsistentTopicId, ExplainTwoTopicIds(id, state.topic_id));
+  if (id.IsZero() || state.topic_id.IsZero() || id == state.topic_id) return KafkaError::kNone;
   return RefuseLog(partition, KafkaError::kInconsistentTopicId,
                    absl::StrCat("the log dir has one of an earlier topic with this name (id ", id.ToString(),
                                 "); check that log dir and controller are the right ones, then move its ",
@@ -115,6 +146,16 @@ bool ReplicaManager::IsStale(const StoppedReplica& stop, bool is_of_other_topic)
   return log != nullptr && log->latest_epoch() > stop.leader_epoch;
 }
 
+// A removal deletes once. A log that is here afterwards is another one, such as an adopted copy.
+bool ReplicaManager::KeepsLaterLog(const StoppedReplica& stop) {
+  const ReplicaFence* const fence = stop.partition_epoch < 0 ? nullptr : FenceOf(stop.partition, stop.topic_id);
+  if (fence == nullptr || !fence->is_log_gone || logs_.Find(stop.partition) == nullptr ||
+      stop.leader_epoch != fence->leader_epoch || stop.partition_epoch != fence->partition_epoch)
+    return false;
+  Warn(stop.partition, " is kept, since its log came after the first Remove with this state; Delete would delete it");
+  return true;
+}
+
 void ReplicaManager::RaiseFence(const StoppedReplica& stop) {
   const Uuid topic_id = stop.topic_id.IsZero() ? TopicIdOf(stop.partition) : stop.topic_id;
   if (config_.fences == nullptr || topic_id.IsZero()) return;
@@ -126,7 +167,9 @@ void ReplicaManager::RaiseFence(const StoppedReplica& stop) {
   const PartitionLog* const log = state == nullptr ? logs_.Find(stop.partition) : nullptr;
   if (log != nullptr && log->topic_id() == topic_id)
     config_.fences->Raise(stop.partition, topic_id, {log->latest_epoch().value_or(LeaderEpoch{})});
-  config_.fences->Raise(stop.partition, topic_id, {.deleted_in = FenceOf(stop.partition, topic_id)->leader_epoch});
+  config_.fences->Raise(
+      stop.partition, topic_id,
+      {.deleted_in = FenceOf(stop.partition, topic_id)->leader_epoch, .is_topic_deleted = !stop.is_moved});
 }
 
 void ReplicaManager::NoteState(const AssignedPartition& state, const Uuid& rival_of) {
@@ -142,8 +185,8 @@ void ReplicaManager::NoteState(const AssignedPartition& state, const Uuid& rival
 
 bool ReplicaManager::EndRole(const AssignedPartition& state) {
   const TopicPartition& partition = state.partition;
-  if (!replicas_.contains(partition) && logs_.Find(partition) == nullptr) return false;
   unusable_.erase(partition);
+  if (!replicas_.contains(partition) && logs_.Find(partition) == nullptr) return false;
   Replica& replica = replicas_[partition];
   replica.state = state;
   replica.is_stopped = true;
@@ -173,13 +216,14 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<Stoppe
     const StoppedReplica& replica = stopped[i];
     const Uuid own = TopicIdOf(replica.partition);
     const bool is_of_other_topic = !replica.topic_id.IsZero() && !own.IsZero() && own != replica.topic_id;
-    if (IsStale(replica, is_of_other_topic)) {
+    if (IsStale(replica, is_of_other_topic) || (!is_of_other_topic && KeepsLaterLog(replica))) {
       errors[i] = KafkaError::kFencedLeaderEpoch;
     } else if (is_of_other_topic) {
       RaiseFence(replica);
       UpdateContest(replica.partition);
     } else {
       RaiseFence(replica);
+      if (config_.takes_all_states) config_.fences->NoteUse(replica.partition, Uuid{});
       without_log_.erase(replica.partition);
       unusable_.erase(replica.partition);
       accepted.push_back(i);
@@ -197,7 +241,15 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<Stoppe
       errors[i] = SetAside(stopped[i].partition);
       co_await LetOthersRun();
     } else if (stopped[i].delete_records) {
-      errors[i] = co_await Delete(stopped[i].partition);
+      const StoppedReplica& stop = stopped[i];
+      errors[i] = co_await Delete(stop.partition);
+      const bool is_gone = errors[i] == KafkaError::kNone && logs_.offline_directories().empty();
+      if (is_gone && config_.fences != nullptr && stop.partition_epoch >= 0)
+        config_.fences->Raise(stop.partition, stop.topic_id,
+                              {.leader_epoch = stop.leader_epoch,
+                               .partition_epoch = stop.partition_epoch,
+                               .is_removed = true,
+                               .is_log_gone = true});
       co_await LetOthersRun();
     }
   }
@@ -230,11 +282,7 @@ KafkaError ReplicaManager::SetAside(const TopicPartition& partition) {
     Report(partition, absl::StrCat(" cannot be set aside: ", aside.status().message()), TroubleOf(aside.status()));
     return KafkaError::kKafkaStorageError;
   }
-  notice_({.kind = NoticeKind::kPartition,
-           .severity = NoticeSeverity::kWarning,
-           .text = absl::StrCat(partition.ToString(), " does not belong to this broker any more: its log is kept in ",
-                                aside->native()),
-           .partitions = {partition}});
+  Warn(partition, absl::StrCat(" does not belong to this broker any more: its log is kept in ", aside->native()));
   return KafkaError::kNone;
 }
 

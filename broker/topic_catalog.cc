@@ -42,6 +42,10 @@ absl::StatusOr<std::unique_ptr<TopicCatalog>> TopicCatalog::Open(LogManager& log
   return catalog;
 }
 
+std::unique_ptr<TopicCatalog> TopicCatalog::OpenEmpty(LogManager& logs, FileIo& io, std::filesystem::path log_dir) {
+  return std::unique_ptr<TopicCatalog>(new TopicCatalog(logs, io, std::move(log_dir)));
+}
+
 absl::Status TopicCatalog::Adopt(const TopicPartition& partition) {
   PartitionLog* log = logs_.Find(partition);
   SLIP_CHECK(log != nullptr);

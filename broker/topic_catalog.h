@@ -53,6 +53,8 @@ class TopicCatalog {
   // outlive the catalog.
   static absl::StatusOr<std::unique_ptr<TopicCatalog>> Open(LogManager& logs, FileIo& io,
                                                             std::filesystem::path log_dir);
+  // Lists nothing, for a member of a cluster. Its controller says what it leads, and which of its logs are outdated.
+  static std::unique_ptr<TopicCatalog> OpenEmpty(LogManager& logs, FileIo& io, std::filesystem::path log_dir);
 
   // Begins the same new leader epoch for all partitions: one above the largest that was ever used, or far above it if
   // the logs were copied since they were last led here.

@@ -1,4 +1,4 @@
-// Logs that a crash left while a broker of a cluster created them.
+// Logs without a topic id that a broker of a cluster finds when it starts.
 #pragma once
 
 #include <absl/status/status.h>
@@ -7,8 +7,10 @@
 
 namespace slipstream {
 
-// Deletes logs without records and without a topic id. TopicCatalog would give them an id of its own, and then the
-// broker could neither lead nor follow the controller's topic. Call it before TopicCatalog::Open.
+// Deletes those without records, which a crash left while they were created. With an id of their own, the broker could
+// neither lead nor follow the controller's topic.
 absl::Status DeleteUnfinishedLogs(LogManager& logs);
+// Gives each the id of its topic's other logs if they agree, or else a new one: its records may be of another topic.
+absl::Status AssignMissingTopicIds(LogManager& logs);
 
 }  // namespace slipstream

@@ -35,10 +35,10 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
       new ClusterMember(io, files, std::move(config), logs, catalog, std::move(notice)));
   if (!member->config_.controller) {
     const bool is_new = !files.Exists(member->config_.log_dir / ControllerService::kStateFile);
-    if (is_new && !catalog.topics().empty())
+    if (is_new && !logs.partitions().empty())
       return absl::FailedPreconditionError(
           absl::StrCat(member->config_.log_dir.native(), " has topics of a broker that ran alone, such as ",
-                       catalog.topics().begin()->first, ": a cluster needs a log dir of its own"));
+                       logs.partitions().front().topic, ": a cluster needs a log dir of its own"));
     ControllerServiceConfig controller;
     controller.log_dir = member->config_.log_dir;
     controller.session_timeout = member->config_.session_timeout;

@@ -5,6 +5,7 @@
 
 #include <array>
 
+#include "embed/absolute_paths.h"
 #include "embed/import/import_settings.h"
 #include "embed/status_code.h"
 #include "log/status.h"
@@ -96,6 +97,7 @@ absl::Status ReadSettings(const Follower::Options& options, FollowSettings& sett
   absl::Status read = imports ? ReadSomeSettings(flags, settings) : ReadSettings(flags, settings);
   if (read.ok() && imports) read = CheckImportSettings(settings);
   if (!read.ok()) return absl::InvalidArgumentError(read.message());
+  SLIP_RETURN_IF_ERROR(MakeLogDirsAbsolute(settings.logs.log_dirs));
   for (const auto& [topic, index] : options.partitions) settings.follow.partitions[topic].insert(index);
   // These are for the program `slipstream follow`, which prints its progress and serves a page.
   for (const auto& [name, value] : options.properties)

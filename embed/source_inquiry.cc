@@ -14,9 +14,10 @@
 namespace slipstream {
 namespace {
 
-// Returns true for the settings that clients rely on, besides those that decide what is deleted.
+// Returns true for the settings that clients rely on, or that decide when records are deleted.
 bool IsPromiseToClients(absl::string_view setting) {
-  return setting == "min.insync.replicas" || setting == "max.compaction.lag.ms" ||
+  return setting == "min.insync.replicas" || setting == "max.compaction.lag.ms" || setting == "segment.ms" ||
+         setting == "segment.bytes" || setting == "min.cleanable.dirty.ratio" ||
          absl::StartsWith(setting, "message.timestamp.") || absl::StartsWith(setting, "flush.") ||
          absl::StartsWith(setting, "compression.");
 }

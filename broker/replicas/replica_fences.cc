@@ -3,6 +3,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <optional>
@@ -15,7 +16,8 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kOutdatedLinesMin = 1000;  // a file is written again once most of its lines are outdated, and so many
+// A file is rewritten once its outdated lines exceed the current ones by this number.
+constexpr size_t kOutdatedLinesMin = 1000;
 
 struct FenceLine {
   TopicPartition partition;
@@ -23,14 +25,16 @@ struct FenceLine {
   ReplicaFence fence;
 };
 
-// "orders 0 AQAAAAAAAAAAAAAAAAAAAA 3 7 removed 3 - 1459082212": the fields of ReplicaFence in their order, then the
-// CRC.
+// "orders 0 AQAAAAAAAAAAAAAAAAAAAA 3 7 gone moved@3 - 1459082212": the two epochs; known, removed or gone; deleted_in,
+// without "moved@" if the topic is deleted; rival_of; the CRC.
 std::string FormatFenceLine(const FenceLine& line) {
   const ReplicaFence& fence = line.fence;
+  const char* const removed = fence.is_log_gone ? " gone " : " removed ";
+  const char* const moved = fence.is_topic_deleted ? "" : "moved@";
   const std::string text =
       absl::StrCat(line.partition.topic, " ", line.partition.partition, " ", line.topic_id.ToString(), " ",
-                   fence.leader_epoch.value, " ", fence.partition_epoch, fence.is_removed ? " removed " : " known ",
-                   fence.deleted_in ? absl::StrCat(fence.deleted_in->value) : "-", " ",
+                   fence.leader_epoch.value, " ", fence.partition_epoch, fence.is_removed ? removed : " known ",
+                   fence.deleted_in ? absl::StrCat(moved, fence.deleted_in->value) : "-", " ",
                    fence.rival_of.IsZero() ? "-" : fence.rival_of.ToString());
   return absl::StrCat(text, " ", Crc32c(std::as_bytes(std::span(text))), "\n");
 }
@@ -41,8 +45,11 @@ std::optional<FenceLine> ParseFenceLine(absl::string_view text) {
   FenceLine line;
   line.partition.topic = std::string(fields[0]);
   line.topic_id = Uuid::Parse(fields[2]).value_or(Uuid{});
-  line.fence.is_removed = fields[5] == "removed";
-  if (LeaderEpoch epoch; absl::SimpleAtoi(fields[6], &epoch.value)) line.fence.deleted_in = epoch;
+  line.fence.is_removed = fields[5] != "known";
+  line.fence.is_log_gone = fields[5] == "gone";
+  absl::string_view deleted_in = fields[6];
+  line.fence.is_topic_deleted = deleted_in != "-" && !absl::ConsumePrefix(&deleted_in, "moved@");
+  if (LeaderEpoch epoch; absl::SimpleAtoi(deleted_in, &epoch.value)) line.fence.deleted_in = epoch;
   if (fields[7] != "-") line.fence.rival_of = Uuid::Parse(fields[7]).value_or(Uuid{});
   const bool has_numbers = absl::SimpleAtoi(fields[1], &line.partition.partition) &&
                            absl::SimpleAtoi(fields[3], &line.fence.leader_epoch.value) &&
@@ -60,11 +67,12 @@ absl::Status AppendFenceLines(FileIo& io, const std::filesystem::path& path, con
 
 ReplicaFence MergeFences(const ReplicaFence& known, const ReplicaFence& heard) {
   const auto order = [](const ReplicaFence& fence) {
-    return std::tuple(fence.leader_epoch, fence.partition_epoch, fence.is_removed);
+    return std::tuple(fence.leader_epoch, fence.partition_epoch, fence.is_removed, fence.is_log_gone);
   };
   ReplicaFence merged = order(heard) > order(known) ? heard : known;
   merged.deleted_in = std::max(known.deleted_in, heard.deleted_in);
   merged.rival_of = heard.rival_of.IsZero() ? known.rival_of : heard.rival_of;
+  merged.is_topic_deleted = known.is_topic_deleted || heard.is_topic_deleted;
   return merged;
 }
 
@@ -102,7 +110,8 @@ absl::Status ReplicaFences::Read(Journal& journal) {
   for (const absl::string_view text : absl::StrSplit(content, '\n', absl::SkipEmpty())) {
     const std::optional<FenceLine> line = ParseFenceLine(text);
     if (line) Raise(line->partition, line->topic_id, line->fence);
-    if (!line) ++damaged;
+    const bool is_torn = text.data() + text.size() == content.data() + content.size();  // by a crash before the sync
+    if (!line && !is_torn) ++damaged;
   }
   if (damaged > 0)
     damage_.push_back(absl::StrCat(path.native(), " is damaged in ", damaged, damaged == 1 ? " line" : " lines",
@@ -122,9 +131,60 @@ std::optional<Uuid> ReplicaFences::FindRival(const TopicPartition& partition, co
   for (auto each = fences_.lower_bound({partition, Uuid{}}); each != fences_.end(); ++each) {
     const auto& [key, entry] = *each;
     if (key.first != partition) break;
-    if (entry.fence.rival_of == own && !entry.fence.deleted_in) return key.second;
+    if (entry.fence.rival_of == own && entry.fence.IsRival()) return key.second;
   }
   return std::nullopt;
+}
+
+Uuid ReplicaFences::FindSoleId(const TopicPartition& partition) const {
+  Uuid sole;
+  for (auto each = fences_.lower_bound({partition, Uuid{}}); each != fences_.end(); ++each) {
+    const auto& [key, entry] = *each;
+    if (key.first != partition) break;
+    if (entry.fence.is_topic_deleted || (entry.fence.deleted_in && entry.fence.is_removed)) continue;
+    if (!sole.IsZero()) return {};
+    sole = key.second;
+  }
+  return sole;
+}
+
+bool ReplicaFences::IsTopicDeleted(const std::string& topic, const Uuid& topic_id) const {
+  for (auto each = fences_.lower_bound({TopicPartition{topic, 0}, Uuid{}}); each != fences_.end(); ++each) {
+    const auto& [key, entry] = *each;
+    if (key.first.topic != topic) break;
+    if (key.second == topic_id && entry.fence.is_topic_deleted) return true;
+  }
+  return false;
+}
+
+void ReplicaFences::NoteUse(const TopicPartition& partition, const Uuid& topic_id) {
+  const std::lock_guard guard(topics_mutex_);
+  if (topic_id.IsZero()) {
+    in_use_.erase(partition);
+  } else {
+    in_use_.insert_or_assign(partition, topic_id);
+  }
+}
+
+Uuid ReplicaFences::IdInUse(const std::string& topic) const {
+  const std::lock_guard guard(topics_mutex_);
+  const auto first = in_use_.lower_bound(TopicPartition{topic, 0});
+  return first != in_use_.end() && first->first.topic == topic ? first->second : Uuid{};
+}
+
+bool ReplicaFences::HasRival(const std::string& topic, const Uuid& own) const {
+  const std::lock_guard guard(topics_mutex_);
+  const auto first = rivals_.lower_bound({topic, own, Uuid{}, 0});
+  return first != rivals_.end() && std::get<0>(*first) == topic && std::get<1>(*first) == own;
+}
+
+void ReplicaFences::ListRival(const Key& key, const ReplicaFence& before, const ReplicaFence& now) {
+  if (!before.IsRival() && !now.IsRival()) return;
+  const auto& [partition, topic_id] = key;
+  const std::lock_guard guard(topics_mutex_);
+  rivals_.erase({partition.topic, before.rival_of, topic_id, partition.partition});
+  if (now.IsRival()) rivals_.emplace(partition.topic, now.rival_of, topic_id, partition.partition);
+  has_rivals_ = !rivals_.empty();
 }
 
 void ReplicaFences::Raise(const TopicPartition& partition, const Uuid& topic_id, const ReplicaFence& fence) {
@@ -134,6 +194,7 @@ void ReplicaFences::Raise(const TopicPartition& partition, const Uuid& topic_id,
   if (!is_new && raised == entry.fence) return;
   if (!is_new && entry.change <= spared_up_to_) --spared_;
   by_change_.erase(entry.change);
+  ListRival(found->first, entry.fence, raised);
   entry = {raised, ++changes_};
   by_change_.emplace(entry.change, found->first);
   ForgetOldest();
@@ -148,6 +209,7 @@ void ReplicaFences::ForgetOldest() {
       spared_up_to_ = oldest->first;
       ++spared_;
     } else {
+      ListRival(oldest->second, fences_.at(oldest->second).fence, {});
       fences_.erase(by_change_.extract(oldest).mapped());
     }
   }

@@ -4,13 +4,17 @@
 
 #include <absl/status/statusor.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -25,19 +29,24 @@ struct ReplicaFence {
   int32_t partition_epoch = -1;
   bool is_removed = false;                     // that state itself gives this broker no role any more
   std::optional<LeaderEpoch> deleted_in = {};  // the leader epoch of the replica's last deletion
-  Uuid rival_of = {};                          // a state was refused, because the partition had this topic id here
+  Uuid rival_of = {};                          // a state was refused, because the topic had this id here
+  bool is_topic_deleted = false;               // with deleted_in: a deletion was no move to other brokers
+  bool is_log_gone = false;                    // with is_removed: the removal has been carried out
 
-  // The leader epoch counts first: a controller may begin the partition epochs again when it restarts.
+  // The leader epoch counts first: a controller may begin the partition epochs again when it restarts. A running
+  // broker still refuses a lower partition epoch.
   bool IsNewerThan(LeaderEpoch leader, int32_t partition) const {
     return std::pair(leader_epoch, partition_epoch) > std::pair(leader, partition);
   }
+  // Returns true if a state was refused, and the replica has not been deleted since.
+  bool IsRival() const { return !rival_of.IsZero() && !is_topic_deleted && !(deleted_in && is_removed); }
   bool operator==(const ReplicaFence&) const = default;
 };
 
 // Returns true if `state` must give broker `self` no role. `has_log`: it has a log of the partition.
 bool FencesOut(const ReplicaFence& fence, const AssignedPartition& state, BrokerId self, bool has_log);
 
-// One thread at a time may use it. Brokers that share it do so in their LogsTurn.
+// One thread at a time may use it, unless a call says otherwise. Brokers that share it do so in their LogsTurn.
 class ReplicaFences {
  public:
   // In each log dir: one line for each change, with a CRC. Kafka ignores the file.
@@ -55,8 +64,18 @@ class ReplicaFences {
   const ReplicaFence* Find(const TopicPartition& partition, const Uuid& topic_id) const;  // nullptr: there is none
   // Returns a topic id that was refused because of `own`, and has not been deleted since.
   std::optional<Uuid> FindRival(const TopicPartition& partition, const Uuid& own) const;
+  // Returns the partition's topic id if states have named just one that was not deleted; else zero.
+  Uuid FindSoleId(const TopicPartition& partition) const;
+  bool IsTopicDeleted(const std::string& topic, const Uuid& topic_id) const;  // as of any of its partitions
   // Takes effect at once, and never lowers a fence.
   void Raise(const TopicPartition& partition, const Uuid& topic_id, const ReplicaFence& fence);
+
+  // Any thread may call these four, which concern all partitions of a topic.
+  // Notes the topic id with which the replica has a role in this process; zero: it has none.
+  void NoteUse(const TopicPartition& partition, const Uuid& topic_id);
+  Uuid IdInUse(const std::string& topic) const;  // zero: no replica has a role
+  bool has_rivals() const { return has_rivals_; }
+  bool HasRival(const std::string& topic, const Uuid& own) const;  // as FindRival, for any partition
 
   // Appends what was raised to the file of each log dir, and syncs it. Succeeds if one log dir has all fences; after an
   // error the next call tries again. kResourceExhausted: a log dir is full. Blocking.
@@ -75,6 +94,7 @@ class ReplicaFences {
     bool is_complete = false;  // it has all changes up to `saved_`, and ends with a whole line
   };
 
+  void ListRival(const Key& key, const ReplicaFence& before, const ReplicaFence& now);
   void ForgetOldest();
   absl::Status Read(Journal& journal);
   absl::Status Write(Journal& journal);
@@ -88,6 +108,11 @@ class ReplicaFences {
   uint64_t changes_ = 0, saved_ = 0;  // how many there were, and how far the files have them
   uint64_t spared_up_to_ = 0;         // ForgetOldest has found a log for each fence up to this change
   size_t spared_ = 0;                 // the number of these fences
+
+  mutable std::mutex topics_mutex_;  // of the next two
+  std::map<TopicPartition, Uuid> in_use_;
+  std::set<std::tuple<std::string, Uuid, Uuid, int32_t>> rivals_;  // topic, rival_of, the rival's id, partition
+  std::atomic<bool> has_rivals_{false};
 };
 
 }  // namespace slipstream

@@ -102,6 +102,7 @@ slipstream_code slipstream_controller_accept_isr(slipstream_state* state, const 
     Replicas::IsrChange wanted{ReadPartition(&given.partition), given.leader_epoch, given.partition_epoch,
                                ReadIds(given.isr, "isr")};
     wanted.broker_epochs.assign(given.broker_epochs, given.broker_epochs + wanted.isr.size());
+    wanted.topic_id = std::to_array(given.topic_id);
     const controller::Brokers brokers = ReadBrokerIds(alive, alive_count);
     if (alive_epochs == nullptr) return controller::AcceptIsr(now, wanted, brokers);
     controller::BrokerEpochs epochs;

@@ -88,6 +88,10 @@ template <>
 inline constexpr size_t kFirstSize<slipstream_read_request> = offsetof(slipstream_read_request, topic_id);
 template <>
 inline constexpr size_t kFirstSize<slipstream_offset_request> = offsetof(slipstream_offset_request, topic_id);
+template <>
+inline constexpr size_t kFirstSize<slipstream_isr_change> = offsetof(slipstream_isr_change, topic_id);
+template <>
+inline constexpr size_t kFirstSize<slipstream_replicas_options> = offsetof(slipstream_replicas_options, reserved);
 
 // Returns the `size` of a struct, if it can be right.
 size_t ReadSize(const void* given, size_t first_size, size_t known_size, const char* name);

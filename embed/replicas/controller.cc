@@ -144,6 +144,7 @@ std::vector<std::vector<int32_t>> SpreadReplicasAfter(const Brokers& brokers, in
 }
 
 std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive) {
+  if (change.topic_id != Replicas::TopicId{} && change.topic_id != state.topic_id) return std::nullopt;
   if (change.leader_epoch != state.leader_epoch || change.partition_epoch != state.partition_epoch) return std::nullopt;
   if (IsExhausted(state)) return std::nullopt;
   const auto may_join = [&](int32_t broker) { return Has(state.replicas, broker) && alive.contains(broker); };

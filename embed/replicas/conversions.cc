@@ -27,7 +27,8 @@ std::pair<Code, const char*> Explain(KafkaError error) {
     case KafkaError::kInconsistentTopicId:
       return {Code::kRefused,
               "this broker knows another topic_id with this name: the topic was created again, or belongs to another "
-              "cluster; pass the last state of the deleted topic to Remove"};
+              "cluster; pass the last state of the deleted topic to Remove, or call Delete if the log here is of that "
+              "topic"};
     case KafkaError::kUnknownTopicOrPartition: return {Code::kNotFound, "this broker has no such replica"};
     case KafkaError::kNotLeaderOrFollower: return {Code::kNotLeader, "this broker does not lead it now"};
     case KafkaError::kNotEnoughReplicas: return {Code::kNotEnoughReplicas, "the ISR is below min.insync.replicas"};
@@ -165,6 +166,7 @@ Replicas::IsrChange ToIsrChange(const IsrProposal& proposal) {
                              .partition_epoch = proposal.partition_epoch};
   for (const BrokerId broker : proposal.isr) change.isr.push_back(broker.value);
   change.broker_epochs = proposal.registration_epochs;
+  change.topic_id = ToTopicId(proposal.topic_id);
   return change;
 }
 

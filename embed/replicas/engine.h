@@ -29,6 +29,7 @@ class Replicas::Engine final {
   Status Close();
 
   EmbedderCalls& calls() { return *calls_; }
+  BrokerId broker() const { return settings_.replicas.broker; }
   ReplicaShard& first() { return *shards_.front(); }
   ReplicaShard& ShardOf(const Partition& partition);
   std::string address() const;

@@ -115,7 +115,8 @@ Status Replicas::Remove(const State& state) {
                           .leader_epoch = last->leader_epoch,
                           .delete_records = true,
                           .topic_id = last->topic_id,
-                          .partition_epoch = last->partition_epoch});
+                          .partition_epoch = last->partition_epoch,
+                          .is_moved = !last->HasReplica(engine_->broker())});
   });
 }
 

@@ -11,6 +11,7 @@
 #include <limits>
 #include <utility>
 
+#include "embed/absolute_paths.h"
 #include "fetcher/fetcher_bounds.h"
 #include "log/status.h"
 #include "settings/log_properties.h"
@@ -135,6 +136,7 @@ absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) 
   ReplicasSettings settings;
   settings.logs.log.retention_ms = std::chrono::milliseconds(-1);
   settings.logs.log_dirs = options.log_dirs;
+  SLIP_RETURN_IF_ERROR(MakeLogDirsAbsolute(settings.logs.log_dirs));
   settings.logs.cluster_id = options.cluster_id;
   settings.logs.node_id = options.broker_id;
   settings.replicas.broker = BrokerId{options.broker_id};

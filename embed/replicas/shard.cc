@@ -2,11 +2,13 @@
 #include "embed/replicas/shard.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 
 #include <exception>
+#include <set>
 #include <stdexcept>
 #include <tuple>
 #include <variant>
@@ -21,15 +23,39 @@ namespace {
 
 constexpr std::chrono::seconds kStopsWithin{10};  // after an exception
 
+// In each log dir of a broker that has or had several: the directory.id of all, one a line. Kafka ignores the file.
+constexpr char kLogDirIdsFile[] = "slipstream-log-dirs";
+
+// The clean-shutdown markers of the other log dirs do not show that.
+bool IsALogDirLeftOut(LogManager& logs) {
+  std::set<std::string> present;
+  for (const Uuid& id : logs.directory_ids()) present.insert(id.ToString());
+  for (const std::filesystem::path& log_dir : logs.online_directories()) {
+    if (!logs.io(log_dir).Exists(log_dir / kLogDirIdsFile)) continue;
+    const absl::StatusOr<std::string> ids = ReadWholeFile(logs.io(log_dir), log_dir / kLogDirIdsFile);
+    if (!ids.ok()) return true;
+    for (const absl::string_view id : absl::StrSplit(*ids, '\n', absl::SkipEmpty()))
+      if (!present.contains(std::string(id))) return true;
+  }
+  return false;
+}
+
+void WriteLogDirIds(LogManager& logs) {
+  if (!logs.offline_directories().empty()) return;  // their ids may be unknown
+  const std::vector<Uuid> ids = logs.directory_ids();
+  std::string lines;
+  for (const Uuid& id : ids) absl::StrAppend(&lines, id.ToString(), "\n");
+  for (const std::filesystem::path& log_dir : logs.online_directories())
+    if (ids.size() > 1 || logs.io(log_dir).Exists(log_dir / kLogDirIdsFile))
+      ReplaceFile(logs.io(log_dir), log_dir / kLogDirIdsFile, lines).IgnoreError();  // a full disk must not stop Open
+}
+
 }  // namespace
 
 ReplicaShard::ReplicaShard(size_t index, ReplicasSettings settings, ShardGroup& group, EmbedderCalls& calls)
     : index_(index), settings_(std::move(settings)), group_(group), controller_(control_, calls, group.ask_for_isr) {
   if (settings_.listen.port != 0) settings_.listen.port = static_cast<uint16_t>(settings_.listen.port + index);
-  settings_.replicas.config_of = [this](const std::string& topic) {
-    const auto found = topics_.find(topic);
-    return found == topics_.end() ? settings_.topics : found->second;
-  };
+  settings_.replicas.config_of = [this](const std::string& topic) { return ConfigOf(topic); };
   settings_.replicas.fetcher.replica_epoch = &group_.broker_epoch;
   settings_.replicas.registration_epoch = [this](BrokerId broker) { return EpochOf(broker); };
   settings_.replicas.make_fetchers = [this](FetchEvents& events) {
@@ -54,7 +80,8 @@ absl::Status ReplicaShard::OpenBroker(const ReplicaShard* first) {
                             .is_member = true,
                             .logs = settings_.logs,
                             .compaction = settings_.compaction,
-                            .ends_if_a_log_dir_fails = false};
+                            .ends_if_a_log_dir_fails = false,
+                            .keeps_logs_without_id = true};
   const Broker::Notice notice = [this](const std::string& line) {
     if (broker_ == nullptr) start_lines_.push_back(line);
     if (broker_ != nullptr) Notice(NoticeSeverity::kWarning, line);
@@ -66,13 +93,17 @@ absl::Status ReplicaShard::OpenBroker(const ReplicaShard* first) {
   ++group_.users_of_logs;
   ReportStart();
   broker_->maintenance().ReportTo(group_.notice);
-  clean_stop_epoch_ = broker_->logs().previous_broker_epoch();
-  broker_->logs().SetBrokerEpoch(clean_stop_epoch_);  // a process that never registers loses nothing
-  broker_->catalog().ReleaseAll();                    // the embedder says what this broker leads
   if (first == nullptr) {
-    SLIP_ASSIGN_OR_RETURN(settings_.replicas.fences, ReplicaFences::Open(broker_->logs()));
+    LogManager& logs = broker_->logs();
+    clean_stop_epoch_ = IsALogDirLeftOut(logs) ? -1 : logs.previous_broker_epoch();
+    logs.SetBrokerEpoch(clean_stop_epoch_);  // a process that never registers loses nothing
+    WriteLogDirIds(logs);
+    SLIP_ASSIGN_OR_RETURN(settings_.replicas.fences, ReplicaFences::Open(logs));
     for (const std::string& line : settings_.replicas.fences->damage())
-      group_.notice({.kind = NoticeKind::kLogDir, .severity = NoticeSeverity::kWarning, .text = line});
+      group_.notice({.kind = NoticeKind::kLogDir,
+                     .severity = NoticeSeverity::kWarning,
+                     .text = line,
+                     .trouble = TroubleKind::kStoreDamaged});
   } else {
     settings_.replicas.fences = first->settings_.replicas.fences;
   }

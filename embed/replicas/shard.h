@@ -7,6 +7,7 @@
 #include <future>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <new>
 #include <optional>
 #include <set>
@@ -34,6 +35,15 @@ struct ShardGroup {
   std::atomic<int64_t> broker_epoch{-1};
   std::atomic<int> users_of_logs{0};  // the last one closes them
   std::atomic<bool> failed{false};    // an exception has ended a shard
+  bool has_lost_log = false;          // in the LogsTurn: Delete has taken a log that the controller may count on
+
+  struct SettingsOwner {
+    Uuid topic_id;
+    bool is_reported = false;  // that a topic with another id goes without them
+  };
+  std::mutex owners_mutex;
+  // Under the mutex, by topic: the first replica that was removed since Configure. The settings are those of its topic.
+  std::map<std::string, SettingsOwner> settings_owners;
 };
 
 class ReplicaShard final : private Cluster {
@@ -84,6 +94,8 @@ class ReplicaShard final : private Cluster {
   asio::awaitable<bool> StopAll();
   bool StopAfterFailure(const absl::Status& failure);
   void Abandon();
+  asio::awaitable<void> NoteDeletion(StoppedReplica stop);  // before it is applied
+  const TopicConfig& ConfigOf(const std::string& topic);
   int64_t EpochOf(BrokerId broker) const;  // -1: unknown
   void Notice(NoticeSeverity severity, std::string text) const {
     group_.notice({.severity = severity, .text = std::move(text)});

@@ -49,7 +49,7 @@ std::vector<std::vector<int32_t>> SpreadReplicasAfter(const Brokers& brokers, in
                                                       size_t placed);
 
 // Decides on a change of the ISR that a leader wants. Refuses it, by a new partition epoch with the old ISR, if a
-// member is not alive. nullopt: the change is based on an older state, and the leader has yet to hear of this one.
+// member is not alive. nullopt: the change is based on an older state, or on another topic with this name.
 std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive);
 // Also refuses it if the leader knows a member by another broker epoch than its newest (KIP-903).
 std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive,

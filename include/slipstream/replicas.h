@@ -57,11 +57,13 @@ class Replicas final : public ReplicasOptions {
   std::vector<Status> BecomeAll(const std::vector<State>& states);
   // Neither leads nor follows the partition any more, but keeps its log.
   Status Stop(const Partition& partition);
-  // Stops, and deletes the log, whatever its topic id and epochs are.
+  // Stops, and deletes the log, whatever its topic id and epochs are. Unless a state has taken the replica from this
+  // broker, the controller may still elect it: so the next clean_stop_epoch is -1.
   Status Delete(const Partition& partition);
   // Deletes the replica as of `state`: the first without this broker, or the last of a deleted topic. The call may come
   // late or twice: it leaves the replica of another topic id alone, and returns kStale if there was a newer state. From
-  // now on neither that state nor an older one gives this broker a role, also after a restart.
+  // now on neither that state nor an older one gives this broker a role, also after a restart. If a log has come
+  // since, such as an adopted copy, the same call keeps it and returns kStale.
   Status Remove(const State& state);
 
   // Appends a record batch, as a producer sends it. Writes its offsets and leader epoch into the batch, which then has
@@ -106,7 +108,8 @@ class Replicas final : public ReplicasOptions {
   Status FindEpochEnd(const Partition& partition, int32_t epoch, int32_t leader_epoch, EpochEnd& end) const;
 
   // Gives a topic settings of its own, by Kafka's names: {"retention.ms", "3600000"}. They replace those of the last
-  // call, and are not stored: call it after Open, before Become. kInvalidArgument: nothing has changed.
+  // call, and are not stored: call it after Open, before Become. A topic with another id does not get settings from
+  // before the Remove of the earlier one; after Delete it does. kInvalidArgument: nothing has changed.
   Status Configure(const std::string& topic, const std::map<std::string, std::string>& properties);
   // Deletes the records below `offset`, on the leader; -1: below the high watermark. The followers delete them with
   // their next fetches.

@@ -50,9 +50,11 @@ TEST_F(ReplicaFencesTest, OneLogDirIsEnoughAndNoFenceFalls) {
 TEST_F(ReplicaFencesTest, ATornLineCostsNoOtherFence) {
   EXPECT_TRUE(Raise(0, 4).ok());
   for (const char* log_dir : {"a", "b"})
-    std::ofstream(FileIn(log_dir), std::ios::app) << "t 0 " << kId.ToString() << " 1 99 known - - 12";
+    std::ofstream(FileIn(log_dir), std::ios::app)
+        << "t 0 " << kId.ToString() << " 1 98 known - - 12\nt 0 " << kId.ToString() << " 1 99 known - - 12";
   Open();
-  EXPECT_EQ(fences_->damage().size(), 2U);
+  ASSERT_EQ(fences_->damage().size(), 2U);
+  EXPECT_NE(fences_->damage()[0].find("in 1 line,"), std::string::npos) << "a torn last line is no damage";
   EXPECT_TRUE(Raise(1, 5).ok());
   Open();
   EXPECT_TRUE(fences_->damage().empty());

@@ -76,6 +76,7 @@ class ReplicaManagerTest : public ::testing::Test {
     replicas.leads_alone = [this](const std::string&) { return leads_alone_; };
     replicas.may_join_isr = [this](BrokerId broker) { return !refused_.contains(broker); };
     replicas.queue = queue_.get();
+    replicas.takes_all_states = takes_all_states_;
     if (stores_fences_) replicas.fences = *ReplicaFences::Open(*logs_);
     replicas_ =
         std::make_unique<ReplicaManager>(context_, replicas, *logs_, *catalog_, controller_, [](const std::string&) {});
@@ -114,7 +115,7 @@ class ReplicaManagerTest : public ::testing::Test {
   FakeController controller_;
   std::map<BrokerId, int64_t> registration_epochs_;
   bool leads_alone_ = false;
-  bool stores_fences_ = false;
+  bool stores_fences_ = false, takes_all_states_ = false;
   std::chrono::milliseconds replica_lag_max_{30'000};
   std::set<BrokerId> refused_;
   std::unique_ptr<LogManager> logs_;
@@ -362,6 +363,24 @@ TEST_F(ReplicaManagerTest, APartitionThatFoundNoSpaceIsLedOnceThereIsSome) {
   RunUntil(context_, [&] { return catalog_->FindPartition({"t", 0}) != nullptr; });
   RunUntil(context_, [&] { return catalog_->FindPartition({"t", 1}) != nullptr; });
   EXPECT_EQ(logs_->Find({"t", 1})->topic_id(), kOtherId);
+}
+
+TEST_F(ReplicaManagerTest, AnotherTopicIdLeavesTheWaitingStateAlone) {
+  Close();
+  context_.restart();
+  replica_lag_max_ = std::chrono::milliseconds(100);
+  stores_fences_ = takes_all_states_ = true;
+  Open();
+  io_.before_write =
+      io_.before_rename = [](const std::filesystem::path&) { return absl::ResourceExhaustedError("no space left"); };
+  AssignedPartition late = State(0, kOwnId, 0, 0);
+  EXPECT_THAT(Become({late}), ElementsAre(KafkaError::kKafkaStorageError));
+  late.topic_id = kOtherId;
+  EXPECT_THAT(Become({late}), ElementsAre(KafkaError::kInconsistentTopicId));
+  io_.before_write = io_.before_rename = nullptr;
+  asio::co_spawn(context_, replicas_->ShrinkIsrs(), RethrowException{});
+  RunUntil(context_, [&] { return catalog_->FindPartition({"t", 0}) != nullptr; });
+  EXPECT_EQ(logs_->Find({"t", 0})->topic_id(), kTopicId);
 }
 
 // What happened: the follower had caught up and was about to join the ISR, and the high watermark waited for it for

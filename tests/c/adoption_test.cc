@@ -74,9 +74,9 @@ TEST_F(CAdoption, ReplicasKeepOffsetsTransactionsSettingsAndGroups) {
   const slipstream_source_topic& topic = *source->topics[0];
   const slipstream_group_offset& committed = *source->offsets[0];
   EXPECT_EQ(topic.partitions, 1);
-  EXPECT_STREQ(
-      topic.properties,
-      "flush.ms=1\nmax.message.bytes=500\nmin.insync.replicas=1\nretention.bytes=-1\nretention.ms=604800000\n");
+  EXPECT_STREQ(topic.properties,
+               "flush.ms=1\nmax.message.bytes=500\nmin.insync.replicas=1\nretention.bytes=-1\nretention.ms=604800000\n"
+               "segment.bytes=9000000\nsegment.ms=3600000\n");
   EXPECT_STREQ(committed.group, "billing");
   EXPECT_STREQ(committed.metadata, "note");
 
@@ -109,6 +109,46 @@ TEST_F(CAdoption, ReplicasKeepOffsetsTransactionsSettingsAndGroups) {
   EXPECT_EQ(CommittedFrom(second, committed.offset), "bcd");
   EXPECT_EQ(second.Append(OfProducer(4, 0, "c", 0))->appended->offset, 7);      // a retry, which is no duplicate
   EXPECT_EQ(second.Append(BatchOf({std::string(600, 'v')}))->kafka_error, 10);  // MESSAGE_TOO_LARGE
+}
+
+// The port names no topic id, as Kafka before 2.8.
+TEST_F(CAdoption, CopyWithoutATopicIdTakesThatOfItsFirstState) {
+  Copy();
+  MUST(slipstream_follower_close(follower_, &error));
+  MUST(Adopt(5, copy_.path()));
+  for (const int expected : {0, 9}) {
+    const Broker broker(OptionsOf(5, copy_.path()));
+    slipstream_stored_list* listed = nullptr;
+    MUST(slipstream_replicas_stored(broker.handle, &listed, &error));
+    const Owned<slipstream_stored_list> stored(listed);
+    ASSERT_EQ(stored->count, 1U) << "an empty log counts too";
+    EXPECT_EQ(stored->items[0]->topic_id[0], expected);
+    slipstream_state state = {.size = sizeof state, .topic_id = {9}, .replicas = {1, {5}}};
+    MUST(slipstream_controller_create_from_copy(&state, stored->items[0], nullptr, &error));
+    broker.Become(state);
+  }
+}
+
+TEST_F(CAdoption, RepeatedRemovalOfARehearsalKeepsTheNextCopy) {
+  source_.Append(BatchOf({"a"}));
+  Copy();
+  MUST(slipstream_follower_close(follower_, &error));
+  const Directory rehearsal;
+  slipstream_state last = StateOf({1, {5}});
+  last.leader = 5;
+  last.leader_epoch = 1;
+  {
+    const Broker broker(OptionsOf(5, rehearsal.path()));
+    broker.Become(last);
+    MUST(slipstream_replicas_remove(broker.handle, &last, &error));
+  }
+  const std::string both = std::string(rehearsal.path()) + "," + copy_.path();
+  MUST(Adopt(5, both));
+  const Broker broker(OptionsOf(5, both.c_str()));
+  EXPECT_EQ(slipstream_replicas_remove(broker.handle, &last, &error), SLIPSTREAM_STALE);
+  ++last.leader_epoch;
+  broker.Become(last);
+  EXPECT_EQ(CommittedFrom(broker, 0), "a");
 }
 
 TEST_F(CAdoption, OffsetOfAGroupStaysWithinTheCopy) {

@@ -14,9 +14,9 @@ namespace {
 template <class Struct, size_t kBytes>
 constexpr bool kHasLayout = sizeof(Struct) == kBytes && std::has_unique_object_representations_v<Struct>;
 static_assert(kHasLayout<slipstream_error, 1024> && kHasLayout<slipstream_partition, 256>);
-static_assert(kHasLayout<slipstream_state, 820> && kHasLayout<slipstream_isr_change, 656>);
+static_assert(kHasLayout<slipstream_state, 820> && kHasLayout<slipstream_isr_change, 672>);
 static_assert(kHasLayout<slipstream_stored, 336> && kHasLayout<slipstream_counters, 152>);
-static_assert(kHasLayout<slipstream_replicas_options, 48> && kHasLayout<slipstream_follower_options, 72>);
+static_assert(kHasLayout<slipstream_replicas_options, 56> && kHasLayout<slipstream_follower_options, 72>);
 static_assert(kHasLayout<slipstream_append_request, 304> && kHasLayout<slipstream_marker_request, 296>);
 static_assert(kHasLayout<slipstream_read_request, 320> && kHasLayout<slipstream_offset_request, 296>);
 static_assert(kHasLayout<slipstream_listed_offset, 24> && kHasLayout<slipstream_record, 64>);

@@ -13,6 +13,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -102,16 +103,19 @@ class ClientPort {
   // In version 1.
   std::string DescribeConfigs() const {
     const std::string of_topic = {'\0', '\1', '\0'}, no_synonyms = Int32(0);  // not read-only, not sensitive
-    std::string response = Int32(0) + Int32(1) + Int16(settings_error) + Text("") + '\2' + Text("orders") + Int32(7);
+    std::string response = Int32(0) + Int32(1) + Int16(settings_error) + Text("") + '\2' + Text("orders") + Int32(9);
     for (const auto& [name, value] : {std::pair("max.message.bytes", "500"),
                                       {"retention.ms", "604800000"},
                                       {"remote.storage.enable", "true"},
                                       {"vendor.tiering", "on"}})
       response.append(Text(name)).append(Text(value)).append(of_topic).append(no_synonyms);
-    // Sources 3 and 4: set for the cluster or the broker. 5: Kafka's default.
-    for (const auto& [name, source] :
-         {std::pair("min.insync.replicas", '\3'), {"flush.ms", '\4'}, {"flush.messages", '\5'}})
-      response += Text(name) + Text("1") + '\0' + source + '\0' + no_synonyms;
+    // Sources 3 and 4: set for the cluster or the broker. 5: Kafka's default, or from log.roll.hours.
+    for (const auto& [name, value, source] : {std::tuple("min.insync.replicas", "1", '\3'),
+                                              {"flush.ms", "1", '\4'},
+                                              {"flush.messages", "1", '\5'},
+                                              {"segment.bytes", "9000000", '\4'},
+                                              {"segment.ms", "3600000", '\5'}})
+      response += Text(name) + Text(value) + '\0' + source + '\0' + no_synonyms;
     return response;
   }
   // In version 0.

@@ -70,6 +70,19 @@ TEST_F(CFollower, CopiesIntoALogDir) {
   while (Next(SLIPSTREAM_EVENT_NOTICE)->notice->about != SLIPSTREAM_ABOUT_END) continue;
 }
 
+TEST_F(CFollower, RelativeLogDirStaysWhereItWasOpened) {
+  const Directory other;
+  const std::filesystem::path before = std::filesystem::current_path();
+  source_.Append(BatchOf({"a"}));
+  std::filesystem::current_path(directory_.path());
+  EXPECT_EQ(Start({.log_dirs = "logs"}), SLIPSTREAM_OK);
+  std::filesystem::current_path(other.path());
+  EXPECT_EQ(slipstream_follower_wait_until_caught_up(follower_, kPatienceMs, &error), SLIPSTREAM_OK);
+  EXPECT_EQ(slipstream_follower_close(follower_, &error), SLIPSTREAM_OK);
+  std::filesystem::current_path(before);
+  EXPECT_TRUE(std::filesystem::is_empty(other.path()));
+}
+
 TEST_F(CFollower, ResumesAfterItsPosition) {
   source_.Append(BatchOf({"a", "b", "c"}));
   MUST(Start({}));

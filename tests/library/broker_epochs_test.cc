@@ -18,6 +18,7 @@ class BrokerEpochsTest : public ::testing::Test {
     options.broker_id = broker;
     options.cluster_id = "epochs";
     options.log_dirs = {dir_.path() / std::to_string(broker)};
+    if (has_second_log_dir_) options.log_dirs.push_back(dir_.path() / "second");
     options.listen = "127.0.0.1:0";
     options.on_isr_changes = [this](const std::vector<Replicas::IsrChange>& changes) {
       std::call_once(once_, [&] { asked_.set_value(changes.front()); });
@@ -39,6 +40,7 @@ class BrokerEpochsTest : public ::testing::Test {
 
   const TempDir dir_;
   const Replicas::State state_{{"orders", 0}, {1}, {1, 2}, {1}, 1, 3, 0};
+  bool has_second_log_dir_ = false;
   std::once_flag once_;
   std::promise<Replicas::IsrChange> asked_;
 };
@@ -64,6 +66,33 @@ TEST_F(BrokerEpochsTest, ALogThatWasShortenedMakesTheStopUnclean) {
   Lead();
   std::filesystem::resize_file(dir_.path() / "1" / "orders-0" / "00000000000000000000.log", 0);
   EXPECT_EQ(Open(1)->clean_stop_epoch(), -1);
+}
+
+TEST_F(BrokerEpochsTest, ALogDirThatIsLeftOutMakesOneStopUnclean) {
+  has_second_log_dir_ = true;
+  Lead();
+  EXPECT_EQ(Open(1)->clean_stop_epoch(), 7);
+  has_second_log_dir_ = false;
+  EXPECT_EQ(Open(1)->clean_stop_epoch(), -1);
+  EXPECT_EQ(Lead()->clean_stop_epoch(), -1) << "the process between told no controller";
+  EXPECT_EQ(Open(1)->clean_stop_epoch(), 7);
+}
+
+TEST_F(BrokerEpochsTest, DeleteOfAReplicaThatMayBeElectedMakesTheStopUnclean) {
+  Replicas::State state = state_;
+  for (const bool has_left : {false, true}) {
+    state = {state.partition, state.topic_id, {1, 2}, {1, 2}, 2, state.leader_epoch + 2, 0};
+    std::unique_ptr<Replicas> broker = Open(1);
+    EXPECT_TRUE(broker->SetBrokerEpoch(7).ok());
+    EXPECT_TRUE(broker->Become(state).ok());
+    if (has_left) {
+      EXPECT_TRUE(broker->Become({state.partition, state.topic_id, {2}, {2}, 2, state.leader_epoch + 1, 1}).ok());
+    }
+    EXPECT_TRUE(broker->Delete(state.partition).ok());
+    EXPECT_TRUE(broker->SetBrokerEpoch(8).ok());
+    broker.reset();
+    EXPECT_EQ(Open(1)->clean_stop_epoch(), has_left ? 8 : -1);
+  }
 }
 
 TEST_F(BrokerEpochsTest, FetchesOfAReplacedProcessDoNotCount) {

@@ -19,10 +19,12 @@ class EmbeddedRemovalTest : public EmbeddedBrokers {
   Replicas::State MovedAway() const { return {state_.partition, state_.topic_id, {2}, {2}, 2, 4, 7}; }
   Replicas::State CreatedAgain() const { return {state_.partition, {2, state_.topic_id[1]}, {1}, {1}, 1, 0, 0}; }
   // Opens broker 1, which adds the texts of its warnings and errors to `complaints_`.
-  void OpenWatched() {
+  void OpenWatched(int32_t threads = 1) {
     Replicas::Options options = OptionsOf(1);
+    options.leader_threads = threads;
     options.on_event = [complaints = complaints_](const Replicas::Event& event) {
-      if (event.severity != Replicas::Event::Severity::kInfo && event.trouble != "no-leader") *complaints += event.text;
+      if (event.severity != Replicas::Event::Severity::kInfo && event.trouble != "no-leader")
+        *complaints += event.text + " [" + std::string(event.trouble) + "]";
     };
     Open(options);
   }
@@ -137,15 +139,117 @@ TEST_F(EmbeddedRemovalTest, TwoTopicIdsAreContestedUntilOneIsRemoved) {
               testing::ContainsRegex("id AQAAAAAAAAAAAAAAAAAAAA .* id AgAAAAAAAAAAAAAAAAAAAA.* Remove"));
 }
 
+TEST_F(EmbeddedRemovalTest, AnotherTopicIdFencesAllPartitionsOnAllThreads) {
+  const auto is_contested = FailsWith(Code::kRefused, KafkaError::kInconsistentTopicId);
+  const auto state_of = [](int32_t index, uint8_t id) { return Replicas::State{{"orders", index}, {id}, {1}, {1}, 1}; };
+  constexpr int32_t kPartitions = 4;
+  OpenWatched(/*threads=*/3);
+  for (int32_t index = 0; index < kPartitions; ++index) ASSERT_THAT(broker(1).Become(state_of(index, 1)), Succeeds());
+  EXPECT_THAT(broker(1).Become(state_of(kPartitions, 2)), is_contested);
+  for (const bool restarts : {false, true}) {
+    if (restarts) OpenWatched(/*threads=*/3);
+    for (int32_t index = 0; index < kPartitions; ++index) {
+      EXPECT_THAT(broker(1).Become(state_of(index, 1)), Succeeds());
+      EXPECT_THAT(Append(1, BatchOf("a"), {.partition = {"orders", index}}), is_contested);
+    }
+  }
+  for (int32_t index = 0; index < kPartitions; ++index) {
+    EXPECT_THAT(broker(1).Become(state_of(kPartitions, 2)), is_contested);
+    EXPECT_THAT(broker(1).Remove(state_of(index, 1)), Succeeds());
+  }
+  EXPECT_THAT(broker(1).Become(state_of(0, 2)), Succeeds());
+  EXPECT_EQ(broker(1).Become(state_of(kPartitions + 1, 1)).code, Code::kStale);
+  EXPECT_THAT(Append(1, BatchOf("b")), Succeeds());
+}
+
+TEST_F(EmbeddedRemovalTest, ATopicThatMovedAwayIsNotTakenForDeleted) {
+  OpenWatched();
+  LeadAlone();
+  ASSERT_THAT(broker(1).Remove(MovedAway()), Succeeds());
+  OpenWatched();
+  const Replicas::State late = CreatedAgain(), back = {state_.partition, {1}, {2, 1}, {2}, 2, 5, 9};
+  ASSERT_THAT(broker(1).Become(late), Succeeds());
+  EXPECT_EQ(broker(1).Become({state_.partition, {1}, {2}, {2}, 2, 4, 8}).code, Code::kStale);
+  EXPECT_THAT(Append(1, BatchOf("b")), Succeeds());
+  EXPECT_EQ(broker(1).Become(back).code, Code::kRefused);
+  EXPECT_EQ(Append(1, BatchOf("c")).code, Code::kRefused);
+  EXPECT_THAT(broker(1).Remove(late), Succeeds());
+  EXPECT_THAT(broker(1).Become(back), Succeeds());
+  EXPECT_THAT(CloseAndTakeComplaints(), testing::HasSubstr("and id AQAAAAAAAAAAAAAAAAAAAA on others"));
+}
+
+TEST_F(EmbeddedRemovalTest, OpenAcceptsTheLogsThatBecomeHasAccepted) {
+  Open(1);
+  LeadAlone(1);
+  Open(1);
+  ASSERT_THAT(broker(1).Become({{"orders", 0}, {2}, {1}, {1}, 1}), Succeeds());
+  ASSERT_THAT(broker(1).Become({{"same-id", 0}, {2}, {1}, {1}, 1}), Succeeds());
+  ASSERT_NO_FATAL_FAILURE(Open(1));
+  EXPECT_EQ(broker(1).stored().size(), 3);
+  EXPECT_THAT(broker(1).Become(CreatedAgain()).message, testing::HasSubstr("Delete"));
+  EXPECT_THAT(broker(1).Delete(state_.partition), Succeeds());
+  EXPECT_THAT(broker(1).Become(CreatedAgain()), Succeeds());
+}
+
+TEST_F(EmbeddedRemovalTest, ALogThatLostItsTopicIdGetsItBack) {
+  Open(1);
+  LeadAlone();
+  std::filesystem::remove(OptionsOf(1).log_dirs[0] / "orders-0" / "partition.metadata");
+  OpenWatched();
+  EXPECT_EQ(broker(1).stored().at(0).topic_id, state_.topic_id);
+  Announce({1});
+  EXPECT_EQ(ValuesOf(Read(1).records.batches), "a");
+  EXPECT_THAT(CloseAndTakeComplaints(), testing::HasSubstr("had no partition.metadata"));
+}
+
+TEST_F(EmbeddedRemovalTest, SettingsEndWithTheirTopic) {
+  const auto takes_large_batch = [this] { return Append(1, BatchOf(std::string(600, 'v'))).ok(); };
+  const std::map<std::string, std::string> small = {{"max.message.bytes", "500"}};
+  OpenWatched();
+  ASSERT_THAT(broker(1).Configure("orders", small), Succeeds());
+  LeadAlone();
+  ASSERT_THAT(broker(1).Remove(MovedAway()), Succeeds());
+  state_ = {state_.partition, {1}, {1}, {1}, 1, 5, 8};
+  Announce({1});
+  EXPECT_FALSE(takes_large_batch()) << "it is the same topic";
+  for (const bool configures : {false, true}) {
+    const Replicas::State last = state_;
+    ASSERT_THAT(broker(1).Remove(last), Succeeds());
+    if (configures) {
+      ASSERT_THAT(broker(1).Configure("orders", small), Succeeds());
+    }
+    ASSERT_THAT(broker(1).Remove(last), Succeeds());
+    ++state_.topic_id[0];
+    Announce({1});
+    EXPECT_EQ(takes_large_batch(), !configures);
+  }
+  EXPECT_THAT(CloseAndTakeComplaints(), testing::HasSubstr("orders was created again, and has the default settings"));
+}
+
+TEST_F(EmbeddedRemovalTest, ARelativeLogDirStaysWhereItWasOpened) {
+  const std::filesystem::path before = std::filesystem::current_path(), other = dir_.path() / "other";
+  std::filesystem::create_directory(other);
+  Replicas::Options options = OptionsOf(1);
+  options.log_dirs = {"1"};
+  std::filesystem::current_path(dir_.path());
+  Open(options);
+  std::filesystem::current_path(other);
+  LeadAlone();
+  Open(1);
+  std::filesystem::current_path(before);
+  EXPECT_EQ(ValuesOf(Read(1).records.batches), "a");
+}
+
 TEST_F(EmbeddedRemovalTest, ANoticeNamesADamagedFileOfEpochs) {
   Open(1);
   LeadAlone();
-  std::ofstream(OptionsOf(1).log_dirs[0] / "slipstream-replica-epochs") << "garbage";
+  std::ofstream(OptionsOf(1).log_dirs[0] / "slipstream-replica-epochs") << "garbage\n";
   OpenWatched();
   --state_.leader_epoch;
   EXPECT_EQ(broker(1).Become(state_).code, Code::kStale) << "the log has its leader epoch too";
   const std::string complaints = CloseAndTakeComplaints();
   EXPECT_THAT(complaints, testing::HasSubstr("slipstream-replica-epochs is damaged in 1 line"));
+  EXPECT_THAT(complaints, testing::HasSubstr("[store-damaged]"));
   EXPECT_THAT(complaints, testing::Not(testing::HasSubstr("move its directory")));
 }
 

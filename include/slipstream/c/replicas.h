@@ -25,6 +25,7 @@ typedef struct slipstream_replicas_options {
   const char* log_dirs;    // "/data/1,/data/2"
   const char* listen;      // "HOST:PORT" where followers fetch; port 0: any free one
   const char* properties;  // the text of a properties file: "min.insync.replicas=2\n"; or NULL
+  uint64_t reserved;       // 0; a `size` that ends before it gets changes of the ISR without a topic_id
 } slipstream_replicas_options;
 
 slipstream_code slipstream_replicas_open(const slipstream_replicas_options* options, slipstream_replicas** replicas,
@@ -69,7 +70,7 @@ slipstream_code slipstream_replicas_become(slipstream_replicas* replicas, const 
 // Neither leads nor follows the partition any more, but keeps its log.
 slipstream_code slipstream_replicas_stop(slipstream_replicas* replicas, const slipstream_partition* partition,
                                          slipstream_error* error);
-// Stops, and deletes the log, whatever its topic id and epochs are.
+// Stops, and deletes the log, whatever its topic id and epochs are. It may make the next stop unclean.
 slipstream_code slipstream_replicas_delete(slipstream_replicas* replicas, const slipstream_partition* partition,
                                            slipstream_error* error);
 // Deletes the replica as of `state`: the first without this broker, or the last of a deleted topic. The call may come
@@ -78,6 +79,7 @@ slipstream_code slipstream_replicas_remove(slipstream_replicas* replicas, const 
                                            slipstream_error* error);
 
 // Replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.
+// A topic with another id does not get those that were set before slipstream_replicas_remove of the earlier one.
 slipstream_code slipstream_replicas_configure(slipstream_replicas* replicas, const char* topic, const char* properties,
                                               slipstream_error* error);
 // Replaces the replication quotas, in bytes per second; -1: no limit.

@@ -36,6 +36,7 @@ typedef struct slipstream_isr_change {
   int32_t leader_epoch, partition_epoch;
   slipstream_ids isr;
   int64_t broker_epochs[SLIPSTREAM_REPLICAS_MAX];  // of each member of `isr`; -1: unknown
+  uint8_t topic_id[16];  // all 0: it is not checked. Older libraries have a `size` that ends before it
 } slipstream_isr_change;
 
 enum { SLIPSTREAM_ROLE_NONE = 0, SLIPSTREAM_ROLE_LEADER = 1, SLIPSTREAM_ROLE_FOLLOWER = 2 };

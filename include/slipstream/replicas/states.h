@@ -52,7 +52,7 @@ struct ReplicasStates {
   // otherwise a late fetch of its old process, or a change that the leader has asked for, can get it into the ISR.
   struct State {
     Partition partition;
-    TopicId topic_id{};                  // not all 0; a topic that is created again gets another one
+    TopicId topic_id{};                  // not all 0; each topic has its own, also one that is created again
     std::vector<int32_t> replicas, isr;  // broker ids
     int32_t leader = -1;                 // its broker id; -1: none
     int32_t leader_epoch = 0, partition_epoch = 0;
@@ -63,13 +63,14 @@ struct ReplicasStates {
     std::vector<int32_t> last_eligible = {};  // were in the ISR or eligible until they stopped uncleanly
   };
 
-  // A change of the ISR that a leader wants. The controller makes it if it has the same two epochs for the partition:
+  // A change of the ISR that a leader wants. The controller makes it if the partition has the same topic id and epochs:
   // it sets `isr` and raises partition_epoch.
   struct IsrChange {
     Partition partition;
     int32_t leader_epoch = 0, partition_epoch = 0;
     std::vector<int32_t> isr;
     std::vector<int64_t> broker_epochs = {};  // of each member of `isr`, as SetBrokerEpochs has it; -1: unknown
+    TopicId topic_id = {};                    // all 0: it is not checked
   };
 
   struct Replica {
@@ -86,7 +87,7 @@ struct ReplicasStates {
   // A partition in the log dirs.
   struct Stored {
     Partition partition;
-    TopicId topic_id{};
+    TopicId topic_id{};         // all 0: it has none yet, and takes that of its first state
     int32_t leader_epoch = -1;  // of its last record; -1: it has none
     int64_t log_start = 0, log_end = 0, high_watermark = 0;
     uint64_t bytes = 0;
