@@ -7,6 +7,7 @@
 
 #include "fetcher/client/aborted_batches.h"
 #include "log/compression.h"
+#include "log/crc32c.h"
 #include "log/record.h"
 #include "log/record_batch.h"
 #include "log/status.h"
@@ -23,11 +24,34 @@ std::optional<std::string_view> ToText(std::optional<ByteSpan> bytes) {
   return ToText(*bytes);
 }
 
+// Returns true if the batch after `batch` may begin with `bytes`, or if they are too few to tell.
+bool MayFollow(const RecordBatchView& batch, ByteSpan bytes) {
+  if (bytes.size() <= BatchField::kMagic) return true;
+  const uint64_t distance =
+      ReadBigEndian<uint64_t>(bytes, BatchField::kBaseOffset) - static_cast<uint64_t>(batch.base_offset().value);
+  return bytes[BatchField::kMagic] == std::byte{2} && distance > 0 && distance <= UINT32_MAX;
+}
+
+// Returns true if a batch that looks cut off ends within `rest`, as its CRC shows. The CRC does not cover the length.
+bool HasWrongLength(ByteSpan rest) {
+  if (rest.size() < kBatchHeaderBytes) return false;
+  const RecordBatchView batch(rest);
+  uint32_t crc = 0;
+  size_t covered = BatchField::kAttributes;
+  for (size_t end = kBatchHeaderBytes; end <= rest.size(); ++end) {
+    if (!MayFollow(batch, rest.subspan(end))) continue;
+    crc = Crc32c(rest.subspan(covered, end - covered), crc);
+    covered = end;
+    if (crc == batch.crc()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 class RecordReader::Engine {
  public:
-  Engine(ByteSpan batches, Offset from) : batches_(batches), from_(from) {}
+  Engine(ByteSpan batches, Offset from) : bytes_(batches), batches_(batches), from_(from) {}
 
   // REQUIRES: before Next.
   void LeaveOut(const AbortedTransaction& transaction) { to_leave_out_.push_back(transaction); }
@@ -43,7 +67,10 @@ class RecordReader::Engine {
       do {
         if (!batches_.Next()) {
           SLIP_RETURN_IF_ERROR(batches_.status());
-          return nullptr;
+          const ByteSpan rest = bytes_.subspan(batches_.valid_bytes());
+          if (!HasWrongLength(rest)) return nullptr;
+          return absl::DataLossError(
+              absl::StrCat("the batch at offset ", RecordBatchView(rest).base_offset().value, ": wrong length"));
         }
         if (!batches_.batch().CrcValid()) return Locate(absl::DataLossError("wrong CRC"));  // it covers the flags too
       } while (IsSkipped(batches_.batch()));
@@ -63,6 +90,7 @@ class RecordReader::Engine {
     return Annotate(status, absl::StrCat("the batch at offset ", batches_.batch().base_offset().value));
   }
 
+  const ByteSpan bytes_;
   BatchWalker batches_;
   const Offset from_;
   std::vector<AbortedTransaction> to_leave_out_;

@@ -142,6 +142,25 @@ TEST(RecordReaderTest, NoFlippedBitHidesABatch) {
   }
 }
 
+TEST(RecordReaderTest, AWrongLengthIsNotTakenForABatchThatIsCutOff) {
+  const std::vector<std::byte> batches = Join({BatchAt(0, {"a"}), BatchAt(1, {"b"})});
+  constexpr size_t kLengthPosition = 8;
+  for (const size_t start : {size_t{0}, batches.size() / 2}) {
+    for (size_t bit = 0; bit < 32; ++bit) {
+      std::vector<std::byte> flipped = batches;
+      flipped[start + kLengthPosition + bit / 8] ^= std::byte{1} << bit % 8;
+      RecordReader reader(flipped);
+      ReadAll(reader);
+      EXPECT_NE(reader.error(), "") << start << ", bit " << bit;
+    }
+  }
+  for (size_t size = 0; size < batches.size(); ++size) {
+    RecordReader reader(ByteSpan(batches).first(size));
+    EXPECT_EQ(ReadAll(reader).size(), size / (batches.size() / 2));
+    EXPECT_EQ(reader.error(), "") << size;
+  }
+}
+
 TEST(RecordReaderTest, ReadsNothingOfNothing) {
   RecordReader reader({});
   EXPECT_THAT(ReadAll(reader), IsEmpty());
