@@ -100,3 +100,18 @@ func ElectMostComplete(state State, logs map[int32]Stored, alive []int32) *State
 		return C.slipstream_controller_elect_most_complete(s, unsafe.SliceData(reported), C.size_t(len(reported)), first(alive), C.size_t(len(alive)), changed, e)
 	})
 }
+
+// MoveLeader makes an in-sync replica the leader.
+func MoveLeader(state State, broker int32, alive []int32) *State {
+	return decide(state, func(s *C.slipstream_state, changed *C.bool, e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_controller_move_leader(s, C.int32_t(broker), first(alive), C.size_t(len(alive)), changed, e)
+	})
+}
+
+// Reassign takes the next step towards replicas. Call it after each change of the state, until the state has them.
+func Reassign(state State, replicas, alive []int32) *State {
+	wanted := idsToC(replicas)
+	return decide(state, func(s *C.slipstream_state, changed *C.bool, e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_controller_reassign(s, &wanted, first(alive), C.size_t(len(alive)), changed, e)
+	})
+}

@@ -71,11 +71,11 @@ func (r *Replicas) dispatch(event *C.slipstream_event, options Options) {
 }
 
 // request starts a request with a new tag, and waits for the event that has this tag. After a success, take copies the result out of it.
-func (r *Replicas) request(start func(C.uint64_t, *C.slipstream_error) C.slipstream_code, take func(*C.slipstream_event)) error {
+func (r *Replicas) request(partition Partition, start func(C.uint64_t, *C.slipstream_error) C.slipstream_code, take func(*C.slipstream_event)) error {
 	tag, result := C.uint64_t(r.lastTag.Add(1)), make(chan *C.slipstream_event, 1)
 	r.waiting.Store(tag, result)
 	defer r.waiting.Delete(tag)
-	if err := r.call(func(e *C.slipstream_error) C.slipstream_code { return start(tag, e) }); err != nil {
+	if err := r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code { return start(tag, e) }); err != nil {
 		return err
 	}
 	event := <-result

@@ -14,7 +14,8 @@ type ReadRequest struct {
 	Offset        int64
 	BytesMax      int // the first batch may exceed it
 	ReadCommitted bool
-	LeaderEpoch   int32 // that the client takes for current; -1: none
+	LeaderEpoch   int32   // that the client takes for current; -1: none
+	TopicID       TopicID // all 0: it is not checked
 }
 
 // Fetched has what a Fetch response says about a partition.
@@ -30,9 +31,9 @@ type AbortedRange struct{ ProducerID, FirstOffset int64 }
 // Read returns what the leader has now.
 func (r *Replicas) Read(request ReadRequest) (Fetched, error) {
 	fetched := Fetched{LogStart: -1, HighWatermark: -1, LastStableOffset: -1}
-	err := r.request(func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
+	err := r.request(request.Partition, func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
 		c := C.slipstream_read_request{
-			size: C.sizeof_slipstream_read_request, tag: tag, partition: request.Partition.toC(),
+			size: C.sizeof_slipstream_read_request, tag: tag, partition: request.Partition.toC(), topic_id: request.TopicID.toC(),
 			flags:  C.SLIPSTREAM_LEADER_ONLY | C.SLIPSTREAM_CHECK_LEADER_EPOCH | flagIf(request.ReadCommitted, C.SLIPSTREAM_READ_COMMITTED),
 			offset: C.int64_t(request.Offset), bytes_max: C.uint32_t(min(max(1, request.BytesMax), math.MaxInt32)), leader_epoch: C.int32_t(request.LeaderEpoch),
 		}
@@ -61,7 +62,7 @@ func (r *Replicas) ListOffset(partition Partition, timestamp int64, readCommitte
 		partition: partition.toC(), timestamp: C.int64_t(timestamp), leader_epoch: C.int32_t(leaderEpoch),
 	}
 	listed := C.slipstream_listed_offset{size: C.sizeof_slipstream_listed_offset, offset: -1, timestamp: -1, leader_epoch: -1}
-	err := r.call(func(e *C.slipstream_error) C.slipstream_code {
+	err := r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_replicas_list_offset(r.handle, &request, &listed, e)
 	})
 	return ListedOffset{int64(listed.offset), int64(listed.timestamp), int32(listed.leader_epoch)}, err
@@ -76,7 +77,7 @@ type EpochEnd struct {
 // FindEpochEnd finds the log's highest leader epoch up to epoch, and where it ends.
 func (r *Replicas) FindEpochEnd(partition Partition, epoch, leaderEpoch int32) (EpochEnd, error) {
 	name, found, end := partition.toC(), C.int32_t(-1), C.int64_t(-1)
-	err := r.call(func(e *C.slipstream_error) C.slipstream_code {
+	err := r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_replicas_find_epoch_end(r.handle, &name, C.int32_t(epoch), C.int32_t(leaderEpoch), &found, &end, e)
 	})
 	return EpochEnd{int32(found), int64(end)}, err

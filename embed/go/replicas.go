@@ -5,6 +5,8 @@ package slipstream
 import "C"
 
 import (
+	"cmp"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -40,6 +42,14 @@ func (r *Replicas) call(function func(*C.slipstream_error) C.slipstream_code) er
 		return &Error{Closed, notLeaderOrFollower, "the handle is closed"}
 	}
 	return call(function)
+}
+
+// callFor does the same for a function that takes this partition.
+func (r *Replicas) callFor(partition Partition, function func(*C.slipstream_error) C.slipstream_code) error {
+	if err := partition.check(); err != nil {
+		return err
+	}
+	return r.call(function)
 }
 
 // Open opens the log dir and listens. Nothing is led or followed before Become.
@@ -113,27 +123,54 @@ func (r *Replicas) SetBroker(id int32, address string, epoch int64) error {
 	})
 }
 
-// Become makes this broker the leader or a follower of each partition, and returns the first failure.
+// Become makes this broker the leader or a follower of each partition. Its error joins all failures.
+// Those with the code Stale come last, so errors.As finds one only if nothing else has failed.
 func (r *Replicas) Become(states []State) error {
+	var stale, others []error
+	for _, err := range r.BecomeEach(states) {
+		if failure := (*Error)(nil); errors.As(err, &failure) && failure.Code == Stale {
+			stale = append(stale, err)
+		} else {
+			others = append(others, err)
+		}
+	}
+	return errors.Join(append(others, stale...)...)
+}
+
+// BecomeEach does the same, and returns the failure of each state, or nil.
+func (r *Replicas) BecomeEach(states []State) []error {
 	var c []C.slipstream_state
 	for _, state := range states {
 		c = append(c, state.toC())
 	}
-	return r.call(func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_replicas_become(r.handle, unsafe.SliceData(c), C.size_t(len(c)), nil, e)
+	results := make([]C.slipstream_error, len(states))
+	closed := r.call(func(*C.slipstream_error) C.slipstream_code {
+		C.slipstream_replicas_become(r.handle, unsafe.SliceData(c), C.size_t(len(c)), unsafe.SliceData(results), nil)
+		return C.SLIPSTREAM_OK // each result has its failure
 	})
+	failures := make([]error, len(states))
+	for i, state := range states {
+		failures[i] = cmp.Or(closed, state.Partition.check(), errorFromC(&results[i]))
+	}
+	return failures
 }
 
 // Stop ends leading and following a partition, but keeps its log.
 func (r *Replicas) Stop(partition Partition) error {
 	name := partition.toC()
-	return r.call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_stop(r.handle, &name, e) })
+	return r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_stop(r.handle, &name, e) })
+}
+
+// Delete deletes the log, whatever its topic id and epochs are. It may make the next stop unclean.
+func (r *Replicas) Delete(partition Partition) error {
+	name := partition.toC()
+	return r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_delete(r.handle, &name, e) })
 }
 
 // Remove deletes a replica as of a state: the first without this broker, or the last of a deleted topic. The call may come late or twice.
 func (r *Replicas) Remove(state State) error {
 	c := state.toC()
-	return r.call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_remove(r.handle, &c, e) })
+	return r.callFor(state.Partition, func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_replicas_remove(r.handle, &c, e) })
 }
 
 // Configure replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.

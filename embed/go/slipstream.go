@@ -39,6 +39,7 @@ const (
 const (
 	unknownServerError  = -1
 	notLeaderOrFollower = 6
+	invalidTopic        = 17
 	invalidRequest      = 42
 )
 
@@ -68,6 +69,13 @@ func call(function func(*C.slipstream_error) C.slipstream_code) error {
 	if function(&failure) == C.SLIPSTREAM_OK {
 		return nil
 	}
+	return errorFromC(&failure)
+}
+
+func errorFromC(failure *C.slipstream_error) error {
+	if failure.code == C.SLIPSTREAM_OK {
+		return nil
+	}
 	return &Error{Code(failure.code), int16(failure.kafka_error), C.GoString(&failure.message[0])}
 }
 
@@ -79,10 +87,21 @@ type Partition struct {
 
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
 
-// toC leaves out a name that C cannot hold: a part of it might be the name of another topic.
+// topicBytesMax is Kafka's limit for the name of a topic.
+const topicBytesMax = 249
+
+// check refuses a name that C may be unable to hold.
+func (p Partition) check() error {
+	if len(p.Topic) > topicBytesMax || strings.Contains(p.Topic, "\x00") {
+		return &Error{InvalidArgument, invalidTopic, fmt.Sprintf("topic %.300q has a NUL, or more than %d bytes", p.Topic, topicBytesMax)}
+	}
+	return nil
+}
+
+// toC leaves out a name that check refuses: a part of it might be the name of another topic.
 func (p Partition) toC() C.slipstream_partition {
 	c := C.slipstream_partition{index: C.int32_t(p.Index)}
-	if len(p.Topic) < len(c.topic) && !strings.Contains(p.Topic, "\x00") {
+	if p.check() == nil {
 		copy(unsafe.Slice((*byte)(unsafe.Pointer(&c.topic)), len(c.topic)), p.Topic)
 	}
 	return c

@@ -3,6 +3,7 @@ package slipstream_test
 import (
 	"errors"
 	"reflect"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -82,6 +83,54 @@ func TestMistakesAreErrors(t *testing.T) {
 	must(t, broker.Stop(orders))
 	must(t, broker.Remove(alone))
 	expectCode(t, broker.Become([]slipstream.State{alone}), slipstream.Stale)
+}
+
+func TestNamesThatCCannotHoldAreInvalid(t *testing.T) {
+	broker := openLeader(t)
+	for _, topic := range []string{"orders\x00-old", strings.Repeat("n", 254)} {
+		state := alone
+		state.Partition.Topic = topic
+		_, err := broker.Read(slipstream.ReadRequest{Partition: state.Partition})
+		for _, err := range []error{err, broker.Delete(state.Partition), broker.Become([]slipstream.State{state})} {
+			expectCode(t, err, slipstream.InvalidArgument)
+			if err != nil && !strings.Contains(err.Error(), topic[:6]) {
+				t.Errorf("%v does not name the topic", err)
+			}
+		}
+	}
+}
+
+func TestAStaleStateHidesNoOtherFailure(t *testing.T) {
+	broker, newer, createdAgain := openLeader(t), alone, alone
+	newer.PartitionEpoch++
+	createdAgain.TopicID = slipstream.TopicID{2}
+	states := []slipstream.State{newer, alone, createdAgain}
+	failures := broker.BecomeEach(states)
+	must(t, failures[0])
+	expectCode(t, failures[1], slipstream.Stale)
+	expectCode(t, broker.Become(states), slipstream.Refused)
+
+	batch, err := slipstream.MakeBatch([]slipstream.Record{{}}, nil)
+	must(t, err)
+	_, err = broker.Append(slipstream.AppendRequest{Partition: orders, Batch: batch, TopicID: alone.TopicID})
+	must(t, err)
+	_, err = broker.Read(slipstream.ReadRequest{Partition: orders, TopicID: alone.TopicID})
+	must(t, err)
+	must(t, broker.Delete(orders))
+	must(t, broker.Become(states[2:]))
+}
+
+func TestAReplicaJoinsAndLeads(t *testing.T) {
+	both := []int32{1, 2}
+	state := *slipstream.Reassign(alone, both, both)
+	change := slipstream.ISRChange{Partition: orders, LeaderEpoch: state.LeaderEpoch, PartitionEpoch: state.PartitionEpoch, ISR: both, TopicID: slipstream.TopicID{2}}
+	if slipstream.AcceptISR(state, change, both, nil) != nil {
+		t.Error("the change of another topic was accepted")
+	}
+	change.TopicID = state.TopicID
+	if moved := slipstream.MoveLeader(*slipstream.AcceptISR(state, change, both, nil), 2, both); moved == nil || moved.Leader != 2 {
+		t.Errorf("got %+v, want leader 2", moved)
+	}
 }
 
 func TestCallsDuringAndAfterCloseEndWithAnError(t *testing.T) {

@@ -14,6 +14,10 @@ const ReplicasMax = C.SLIPSTREAM_REPLICAS_MAX
 // TopicID tells a topic from an earlier one of the same name.
 type TopicID [16]byte
 
+func (id TopicID) toC() [16]C.uint8_t { return *(*[16]C.uint8_t)(unsafe.Pointer(&id)) }
+
+func topicIDFromC(c [16]C.uint8_t) TopicID { return *(*TopicID)(unsafe.Pointer(&c)) }
+
 // State is a partition as the controller has it.
 type State struct {
 	Partition                   Partition
@@ -27,7 +31,7 @@ type State struct {
 
 func (s State) toC() C.slipstream_state {
 	return C.slipstream_state{
-		size: C.sizeof_slipstream_state, partition: s.Partition.toC(), topic_id: *(*[16]C.uint8_t)(unsafe.Pointer(&s.TopicID)),
+		size: C.sizeof_slipstream_state, partition: s.Partition.toC(), topic_id: s.TopicID.toC(),
 		leader: C.int32_t(s.Leader), leader_epoch: C.int32_t(s.LeaderEpoch), partition_epoch: C.int32_t(s.PartitionEpoch),
 		replicas: idsToC(s.Replicas), isr: idsToC(s.ISR),
 		min_isr: C.int32_t(s.MinISR), eligible: idsToC(s.Eligible), last_eligible: idsToC(s.LastEligible),
@@ -36,7 +40,7 @@ func (s State) toC() C.slipstream_state {
 
 func stateFromC(c *C.slipstream_state) *State {
 	return &State{
-		Partition: partitionFromC(&c.partition), TopicID: *(*TopicID)(unsafe.Pointer(&c.topic_id)),
+		Partition: partitionFromC(&c.partition), TopicID: topicIDFromC(c.topic_id),
 		Leader: int32(c.leader), LeaderEpoch: int32(c.leader_epoch), PartitionEpoch: int32(c.partition_epoch),
 		Replicas: idsFromC(&c.replicas), ISR: idsFromC(&c.isr),
 		MinISR: int32(c.min_isr), Eligible: idsFromC(&c.eligible), LastEligible: idsFromC(&c.last_eligible),
@@ -49,6 +53,7 @@ type ISRChange struct {
 	LeaderEpoch, PartitionEpoch int32
 	ISR                         []int32
 	BrokerEpochs                [ReplicasMax]int64 // of each member of ISR
+	TopicID                     TopicID            // all 0: it is not checked
 }
 
 func (change ISRChange) toC() C.slipstream_isr_change {
@@ -56,13 +61,14 @@ func (change ISRChange) toC() C.slipstream_isr_change {
 		size: C.sizeof_slipstream_isr_change, partition: change.Partition.toC(),
 		leader_epoch: C.int32_t(change.LeaderEpoch), partition_epoch: C.int32_t(change.PartitionEpoch),
 		isr: idsToC(change.ISR), broker_epochs: *(*[ReplicasMax]C.int64_t)(unsafe.Pointer(&change.BrokerEpochs)),
+		topic_id: change.TopicID.toC(),
 	}
 }
 
 func isrChangeFromC(c *C.slipstream_isr_change) ISRChange {
 	return ISRChange{
 		Partition: partitionFromC(&c.partition), LeaderEpoch: int32(c.leader_epoch), PartitionEpoch: int32(c.partition_epoch),
-		ISR: idsFromC(&c.isr), BrokerEpochs: *(*[ReplicasMax]int64)(unsafe.Pointer(&c.broker_epochs)),
+		ISR: idsFromC(&c.isr), BrokerEpochs: *(*[ReplicasMax]int64)(unsafe.Pointer(&c.broker_epochs)), TopicID: topicIDFromC(c.topic_id),
 	}
 }
 
@@ -87,7 +93,7 @@ func (s Stored) toC(pinner *runtime.Pinner) C.slipstream_stored {
 	pinner.Pin(unsafe.SliceData(starts))
 	return C.slipstream_stored{
 		size: C.sizeof_slipstream_stored, broker_id: C.int32_t(s.Broker), partition: s.Partition.toC(),
-		topic_id: *(*[16]C.uint8_t)(unsafe.Pointer(&s.TopicID)), log_end: C.int64_t(s.LogEnd),
+		topic_id: s.TopicID.toC(), log_end: C.int64_t(s.LogEnd),
 		epoch_starts: unsafe.SliceData(starts), epoch_start_count: C.uint32_t(len(starts)),
 	}
 }
@@ -95,7 +101,7 @@ func (s Stored) toC(pinner *runtime.Pinner) C.slipstream_stored {
 func storedFromC(c *C.slipstream_stored) Stored {
 	stored := Stored{
 		Broker: int32(c.broker_id), Partition: partitionFromC(&c.partition),
-		TopicID: *(*TopicID)(unsafe.Pointer(&c.topic_id)), LogEnd: int64(c.log_end),
+		TopicID: topicIDFromC(c.topic_id), LogEnd: int64(c.log_end),
 	}
 	for _, start := range unsafe.Slice(c.epoch_starts, c.epoch_start_count) {
 		stored.EpochStarts = append(stored.EpochStarts, EpochStart{int64(start.leader_epoch), int64(start.offset)})

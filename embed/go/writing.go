@@ -15,7 +15,8 @@ type AppendRequest struct {
 	AcksAll         bool
 	TimeoutMillis   int32
 	TransactionalID *string
-	Version         int16 // of the request
+	Version         int16   // of the request
+	TopicID         TopicID // all 0: it is not checked
 }
 
 // Appended says where a batch is in the log.
@@ -34,10 +35,11 @@ func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) 
 	var pinner runtime.Pinner
 	pinner.Pin(batch) // the library borrows it until the event, and makes no copy
 	defer pinner.Unpin()
-	err = r.request(func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
+	err = r.request(request.Partition, func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
 		c := C.slipstream_append_request{
 			size: C.sizeof_slipstream_append_request, flags: C.SLIPSTREAM_BORROW | flagIf(!request.AcksAll, C.SLIPSTREAM_ACKS_LEADER),
 			tag: tag, partition: request.Partition.toC(), timeout_ms: C.int32_t(max(1, request.TimeoutMillis)), version: C.int32_t(request.Version),
+			topic_id: request.TopicID.toC(),
 		}
 		return C.slipstream_replicas_append(r.handle, &c, unsafe.Pointer(batch), C.size_t(len(request.Batch)), transactionalID, e)
 	}, func(event *C.slipstream_event) {
@@ -49,7 +51,7 @@ func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) 
 // DeleteRecords deletes the records below offset; -1: below the high watermark.
 func (r *Replicas) DeleteRecords(partition Partition, offset int64) error {
 	name := partition.toC()
-	return r.call(func(e *C.slipstream_error) C.slipstream_code {
+	return r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_replicas_delete_records(r.handle, &name, C.int64_t(offset), e)
 	})
 }
@@ -85,7 +87,7 @@ type Marker struct {
 
 // WriteMarker returns when all in-sync replicas have the marker.
 func (r *Replicas) WriteMarker(marker Marker) error {
-	return r.request(func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
+	return r.request(marker.Partition, func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
 		c := C.slipstream_marker_request{
 			size: C.sizeof_slipstream_marker_request, flags: flagIf(marker.Commit, C.SLIPSTREAM_COMMIT), tag: tag, partition: marker.Partition.toC(),
 			producer_id: C.int64_t(marker.ProducerID), producer_epoch: C.int32_t(marker.ProducerEpoch), coordinator_epoch: C.int32_t(marker.CoordinatorEpoch),

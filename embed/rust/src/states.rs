@@ -153,6 +153,8 @@ pub struct IsrChange {
     pub isr: Vec<i32>,
     /// Of each member of `isr`; -1: unknown.
     pub broker_epochs: Vec<i64>,
+    /// All 0: it is not checked.
+    pub topic_id: TopicId,
 }
 
 impl IsrChange {
@@ -163,6 +165,7 @@ impl IsrChange {
             partition_epoch: self.partition_epoch,
             isr: ids_to_c(&self.isr)?,
             broker_epochs: std::array::from_fn(|member| self.broker_epochs.get(member).copied().unwrap_or(-1)),
+            topic_id: self.topic_id,
             ..Default::default()
         })
     }
@@ -174,6 +177,7 @@ impl IsrChange {
             partition_epoch: change.partition_epoch,
             isr: ids_from_c(&change.isr),
             broker_epochs: change.broker_epochs[..change.isr.count as usize].to_vec(),
+            topic_id: change.topic_id,
         }
     }
 }

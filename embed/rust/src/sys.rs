@@ -351,6 +351,7 @@ pub struct slipstream_replicas_options {
     pub log_dirs: *const c_char,
     pub listen: *const c_char,
     pub properties: *const c_char,
+    pub reserved: u64,
 }
 plain!(slipstream_replicas_options, size);
 
@@ -496,6 +497,7 @@ pub struct slipstream_isr_change {
     pub partition_epoch: i32,
     pub isr: slipstream_ids,
     pub broker_epochs: [i64; SLIPSTREAM_REPLICAS_MAX],
+    pub topic_id: [u8; 16],
 }
 plain!(slipstream_isr_change, size);
 
@@ -690,7 +692,7 @@ layout!(slipstream_bytes, 16, data 0, length 8);
 layout!(slipstream_header, 32, key 0, value 16);
 layout!(slipstream_record, 64, size 0, header_count 4, headers 8, offset 16, timestamp 24, key 32, value 48);
 layout!(slipstream_batch_producer, 24, size 0, flags 4, producer_id 8, producer_epoch 16, first_sequence 20);
-layout!(slipstream_replicas_options, 48, size 0, flags 4, broker_id 8, leader_threads 12, cluster_id 16, log_dirs 24, listen 32, properties 40);
+layout!(slipstream_replicas_options, 56, size 0, flags 4, broker_id 8, leader_threads 12, cluster_id 16, log_dirs 24, listen 32, properties 40, reserved 48);
 layout!(slipstream_append_request, 304, size 0, flags 4, tag 8, partition 16, leader_epoch 272, timeout_ms 276, version 280, reserved 284, topic_id 288);
 layout!(slipstream_marker_request, 296, size 0, flags 4, tag 8, partition 16, producer_id 272, producer_epoch 280, coordinator_epoch 284, transaction_version 288, reserved 292);
 layout!(slipstream_read_request, 320, size 0, flags 4, tag 8, partition 16, offset 272, bytes_min 280, bytes_max 284, wait_ms 288, leader_epoch 292, last_fetched_epoch 296, reserved 300, topic_id 304);
@@ -700,7 +702,7 @@ layout!(slipstream_producer, 40, size 0, producer_epoch 4, last_sequence 8, coor
 layout!(slipstream_producer_list, 16, count 0, items 8);
 layout!(slipstream_ids, 132, count 0, ids 4);
 layout!(slipstream_state, 820, size 0, partition 4, topic_id 260, leader 276, leader_epoch 280, partition_epoch 284, replicas 288, isr 420, min_isr 552, eligible 556, last_eligible 688);
-layout!(slipstream_isr_change, 656, size 0, partition 4, leader_epoch 260, partition_epoch 264, isr 268, broker_epochs 400);
+layout!(slipstream_isr_change, 672, size 0, partition 4, leader_epoch 260, partition_epoch 264, isr 268, broker_epochs 400, topic_id 656);
 layout!(slipstream_replica, 304, size 0, role 4, state 8, log_start 16, log_end 24, high_watermark 32, follower_ends 40, trouble 296);
 layout!(slipstream_replica_list, 16, count 0, items 8);
 layout!(slipstream_epoch_start, 16, leader_epoch 0, offset 8);

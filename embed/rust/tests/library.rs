@@ -192,6 +192,8 @@ fn controller_decides_on_states() -> Result<()> {
     assert_eq!(controller::reassign(&state, &[1, 2, 4], &[1, 2, 4])?.unwrap().replicas.len(), 4);
     let change =
         IsrChange { partition: orders(), isr: vec![1, 2, 3], broker_epochs: vec![5, 5, 5], ..Default::default() };
+    let of_other_topic = IsrChange { topic_id: [2; 16], ..change.clone() };
+    assert_eq!(controller::accept_isr(&state, &of_other_topic, &[1, 2, 3])?, None);
     for (epoch, isr) in [(5, 3), (6, 2)] {
         let alive = [(1, 5), (2, 5), (3, epoch)].into();
         assert_eq!(controller::accept_isr_with_epochs(&state, &change, &alive)?.unwrap().isr.len(), isr);
