@@ -303,7 +303,8 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   std::vector<LostRange> lost;
   std::vector<StoredObject> listed;
   absl::Status lost_entry;
-  const Scrub::Search search = parts_->scrub.Begin(TimeOf(store_), reads_records);
+  Scrub::Search search = parts_->scrub.Begin(TimeOf(store_), reads_records);
+  search.options.last_state = parts_->uploader.last_state();
   absl::StatusOr<BackupDamage> damage;
   const std::function<absl::Status()> find = [&]() -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(Catalog catalog, Catalog::Open(store_));  // as a restore would find it

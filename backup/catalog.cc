@@ -188,6 +188,11 @@ absl::StatusOr<CatalogEntry> Catalog::StateUpTo(int64_t number) const {
   return CatalogEntry{};
 }
 
+int64_t Catalog::LastKnownState() const {
+  return std::max(
+      {head_.header.last_state, states_.empty() ? 0 : states_.back(), horizons_.empty() ? 0 : horizons_.back()});
+}
+
 absl::StatusOr<CatalogHead> Catalog::HeadAt(int64_t number) const {
   if (number >= head_.header.number) return head_;
   SLIP_ASSIGN_OR_RETURN(const CatalogEntry state, StateUpTo(number));

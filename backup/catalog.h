@@ -47,6 +47,8 @@ class Catalog {
   // The later states that prunes have chosen to be the oldest one, rising. The moments before them are still whole.
   const std::vector<int64_t>& horizons() const { return horizons_; }
   const std::vector<int64_t>& states() const { return states_; }
+  // Returns the newest state that is known to have been stored, even if the store has lost it. 0: there is none.
+  int64_t LastKnownState() const;
 
   absl::StatusOr<CatalogHead> HeadAt(int64_t number) const;
   // Calls `visit` with states and entries in their order, so that it sees each object, moment and event once. Skips

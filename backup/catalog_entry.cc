@@ -53,7 +53,21 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DamagedObject, is_missing, ranges)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ScrubNote, read_to, damaged)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupWriter, first_entry, id, host, pid, interval_ms, keep_ms)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupEvent, time, entry, text)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EntryHeader, number, time, cluster_id, writer, ends_run, last_branch)
+
+void to_json(nlohmann::json& json, const EntryHeader& header) {
+  json = {{"number", header.number}, {"time", header.time},         {"cluster_id", header.cluster_id},
+          {"writer", header.writer}, {"ends_run", header.ends_run}, {"last_branch", header.last_branch}};
+  if (header.last_state > 0) json["last_state"] = header.last_state;
+}
+void from_json(const nlohmann::json& json, EntryHeader& header) {
+  json.at("number").get_to(header.number);
+  json.at("time").get_to(header.time);
+  json.at("cluster_id").get_to(header.cluster_id);
+  json.at("writer").get_to(header.writer);
+  json.at("ends_run").get_to(header.ends_run);
+  json.at("last_branch").get_to(header.last_branch);
+  header.last_state = json.value("last_state", int64_t{0});
+}
 
 // Calls `visit` with the name and the value of each field that all releases write.
 template <class Tail, class Visit>

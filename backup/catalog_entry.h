@@ -88,6 +88,7 @@ struct EntryHeader {
   BackupWriter writer;
   bool ends_run = false;  // the writer adds no further entry
   BranchId last_branch = 0;
+  int64_t last_state = 0;  // the newest state that was stored before this entry; 0: none, or not known
 };
 
 template <class Key, class Value>

@@ -70,6 +70,9 @@ absl::StatusOr<DamageSearch> DamageSearch::Begin(const Catalog& catalog, DamageO
   DamageSearch search(catalog, std::move(options));
   // The catalog was read first, so it names only objects that were stored before this listing.
   SLIP_ASSIGN_OR_RETURN(search.listed_, catalog.store().List(kDataFolder, ""));
+  // Take finds an older state in the `first` of the next one.
+  const int64_t last_state = std::max(catalog.LastKnownState(), search.options_.last_state);
+  if (last_state > 0 && last_state >= catalog.oldest_state()) search.expected_states_.insert(last_state);
   if (catalog.oldest_state() == 0) return search;
   search.expected_states_.insert(catalog.oldest_state());
   SLIP_ASSIGN_OR_RETURN(CatalogHead oldest, catalog.HeadAt(catalog.oldest_state()));

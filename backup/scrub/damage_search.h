@@ -25,6 +25,7 @@ struct DamageOptions {
   // listing contradicts, are read too. nullptr: no data object is read, so `known` says which have changed.
   std::function<bool(const std::string& name)> is_due = nullptr;
   const std::atomic<bool>* stop = nullptr;  // ends the search with kCancelled
+  int64_t last_state = 0;                   // the newest one that the caller has stored; no entry may name it yet
 };
 
 struct BackupDamage {

@@ -57,6 +57,7 @@ Uploader::Uploader(asio::io_context& io, WorkerPool& pool, Catalog& catalog, Ent
       progress_(io.get_executor()),
       parcel_size_(static_cast<size_t>(spool_bytes)) {
   header_.last_branch = catalog.head().header.last_branch;
+  header_.last_state = catalog.LastKnownState();
   newest_moment_ = catalog.head().moment;
 }
 
@@ -160,6 +161,7 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
   const absl::Status appended = co_await CheckAndAppend(entry);
   appending_since_ = std::nullopt;
   if (!appended.ok()) co_return appended;
+  header_.last_state = catalog_.LastKnownState();
   for (const DataObject& object : entry.objects) named_.push_back({object.name, object.size});
   if (!entry.moment) co_return appended;
   newest_moment_ = catalog_.head().moment;

@@ -56,6 +56,7 @@ class Uploader {
   // The newest moment in the store, and how many this run has stored.
   const std::optional<Moment>& newest_moment() const { return newest_moment_; }
   int64_t moments_stored() const { return moments_stored_; }
+  int64_t last_state() const { return header_.last_state; }  // as the next entry names it
 
  private:
   struct SentParcel {

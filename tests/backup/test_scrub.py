@@ -92,6 +92,19 @@ class ScrubTest(RestoreTestCase):
         wait_until(lambda: "store-damaged" not in metrics(), metrics)
         self.assertEqual(backup.terminate(), EXIT_DONE)
 
+    def test_a_missing_newest_state_is_damage_until_the_next_state(self):
+        self.back_up_expired_records()
+        state = self.objects("state")[-1]
+        backup = self.start(*self.backup_args("--scrub", "1s"))
+        wait_until(lambda: self.last_progress(backup, "newest_moment") and self.objects("log")[-1].name > state.name, "a later entry")
+        state.unlink()
+        backup.wait_for_output(f"state/{state.name} is missing")
+        backup.kill()
+        scrub = ("restore", self.location, "--check", "--scrub", "1d")
+        self.assert_one_line(EXIT_DIVERGENCE, [f"state/{state.name} is missing"], *scrub)
+        self.back_up("--accept-gaps")
+        self.check(EXIT_DONE, *scrub)
+
     def test_a_failed_restore_names_the_last_whole_moment(self):
         self.back_up_three_days()[2].unlink()
         advised = self.check(EXIT_DIVERGENCE, "restore", self.location, "--log-dir", self.restored).stderr.split("--at '")[1].split("'")[0]

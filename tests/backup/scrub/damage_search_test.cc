@@ -130,7 +130,8 @@ class DamageSearchTest : public testing::TestWithParam<bool> {
                     .time = moment.summary.time,
                     .cluster_id = "cluster",
                     .writer = {.first_entry = 1, .id = WriterId(1, 1), .interval_ms = 60'000},
-                    .last_branch = last_branch_};
+                    .last_branch = last_branch_,
+                    .last_state = catalog.LastKnownState()};
     entry.moments = {moment.summary};
     catalog.head().AddChanges(moment, entry);
     if (minute % 3 == 0) catalog.WantState();
@@ -199,9 +200,8 @@ TEST_P(DamageSearchTest, EachOfTwoHundredDamagesIsFound) {
   for (const auto& [name, content] : whole)
     if (readers.contains(name) || absl::StartsWith(name, kLogFolder) || absl::StartsWith(name, kStateFolder))
       kept.push_back(name);
-  // A killed run leaves no last entry or state either. So only the writer knows that these existed.
-  const std::set<std::string> newest = {NumberedName(kLogFolder, catalog.head().header.number),
-                                        NumberedName(kStateFolder, catalog.states().back())};
+  // A killed run leaves no last entry either. So only the writer knows that this one existed.
+  const std::string newest = NumberedName(kLogFolder, catalog.head().header.number);
   ASSERT_TRUE(Find(AWholeScrub()).objects.empty());
   for (unsigned seed = 0; seed < 200; ++seed) {
     std::mt19937 random(seed);
@@ -209,7 +209,7 @@ TEST_P(DamageSearchTest, EachOfTwoHundredDamagesIsFound) {
     raw_->objects = whole;
     std::string& content = raw_->objects.at(name);
     const size_t at = random() % content.size();
-    const bool is_missing = seed % 3 == 0 && !newest.contains(name), is_cut = seed % 6 == 1;
+    const bool is_missing = seed % 3 == 0 && name != newest, is_cut = seed % 6 == 1;
     SCOPED_TRACE(absl::StrCat("seed ", seed, ": ", name,
                               is_missing ? " missing"
                               : is_cut   ? " cut"
@@ -240,6 +240,15 @@ TEST_P(DamageSearchTest, EachOfTwoHundredDamagesIsFound) {
 TEST_P(DamageSearchTest, ALostEntrySpoilsTheMomentsUpToTheNextState) {
   raw_->objects.erase(NumberedName(kLogFolder, 14));
   EXPECT_EQ(Find({}).moments, (std::set<int64_t>{14, 15}));
+}
+
+TEST_P(DamageSearchTest, ALaterEntryOrItsWriterMissesTheNewestState) {
+  const std::string state = NumberedName(kStateFolder, 19);
+  ASSERT_EQ(raw_->objects.erase(state), 1U);
+  EXPECT_TRUE(Find({}).objects.contains(state));
+  ASSERT_EQ(raw_->objects.erase(NumberedName(kLogFolder, 20)), 1U);
+  EXPECT_TRUE(Find({}).objects.empty()) << "a kill before the state leaves the same objects";
+  EXPECT_TRUE(Find({.last_state = 19}).objects.contains(state));
 }
 
 TEST_P(DamageSearchTest, APruneAtAnyTimeIsNoDamage) {
