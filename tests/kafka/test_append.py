@@ -3,6 +3,7 @@
 SLIPSTREAM_BACKUP_WRITER names the first release with backups, which then writes the backup.
 """
 
+import contextlib
 import os
 import re
 import tarfile
@@ -25,6 +26,12 @@ class AppendTest(BackupTestCase):
     properties = ("log.initial.task.delay.ms=0", "log.retention.check.interval.ms=200", "offsets.topic.replication.factor=2",
                   "transaction.state.log.replication.factor=2")
 
+    @classmethod
+    def set_up_topics(cls):
+        """The backups of the first release are of other clusters: see tests/released/write_log_dirs.py."""
+        with tarfile.open(ROOT / "tests" / "released" / "log_dirs_3.tar.xz") as archive:
+            archive.extractall(cls.work / "released", filter="data")
+
     def back_up_topic(self, topic):
         """Returns the command that appends its records."""
         self.check(EXIT_DONE, *self.backup_args(self.work / topic, "--topic", topic, "--until", "caught-up"), command=WRITER)
@@ -35,7 +42,8 @@ class AppendTest(BackupTestCase):
         records = self.driver.read(topic, "read_committed")
         return [[record[2:] for record in records if record[0] == index] for index in range(len(self.driver.leaders(topic)))]
 
-    def append_with_kills(self, topic, command):
+    def append_with_kills(self, topic, command, beside=contextlib.nullcontext):
+        """`beside` takes the number of a kill, and returns a context for its run."""
         def written():
             return sum(path.stat().st_size for path in self.cluster.data_dir(1).glob(f"{topic}-?/*.log"))
 
@@ -44,14 +52,33 @@ class AppendTest(BackupTestCase):
             self.wait_while_running(run, lambda: written() > goal, "more records")
 
         for kill in range(KILLS):
-            run = self.start(*command, "--throttle", "500kB/s")
-            await_records(run)
-            if kill == KILLS // 2:
-                self.cluster.kill(2)
-                wait_until(lambda: 2 not in self.driver.leaders(topic), "an election")
+            with beside(kill):
+                run = self.start(*command, "--throttle", "500kB/s")
                 await_records(run)
-            run.kill()
+                if kill == KILLS // 2:
+                    self.cluster.kill(2)
+                    wait_until(lambda: 2 not in self.driver.leaders(topic), "an election")
+                    await_records(run)
+                run.kill()
         self.check(EXIT_DONE, *command)
+
+    def released_command(self, end):
+        return ("restore", self.work / "released" / "backup", "--target", self.cluster.bootstrap, "--topic", "orders",
+                "--rename", "orders=released", "--append", "--to-offset", end)
+
+    @contextlib.contextmanager
+    def half_append_from_release(self, kill):
+        """That backup has only two batches in each partition. So each kill gets a range of its own, with two more offsets."""
+        def has_record():
+            return any(f"record {2 * kill} of".encode() in path.read_bytes() for path in self.cluster.data_dir(1).glob("released-?/*.log"))
+
+        command = self.released_command(2 * kill + 2)
+        run = self.start(*command, "--throttle", "1")
+        self.wait_while_running(run, has_record, "a batch")
+        yield
+        self.assertTrue(run.running, str(run))
+        run.kill()
+        self.assertIn("4 records with those of earlier runs", self.check(EXIT_DONE, *command).stdout)
 
     def assert_has_each_once(self, topic, old, loaded_partitions, command):
         self.check(EXIT_DONE, *command)
@@ -81,8 +108,12 @@ class AppendTest(BackupTestCase):
         advice = re.search(r"kafka-topics.sh (.*)", self.check(EXIT_CANNOT_START, *command).stderr)[1]
         kafka_script("topics", *advice.split())
         driver.wait_for_full_isr("orders")
-        self.append_with_kills("orders", command)
+        driver.create_topic("released", [LED_BY_2] * 2, retention_ms=-1)
+        self.start_load("released")
+        self.append_with_kills("orders", command, beside=self.half_append_from_release)
         self.assert_has_each_once("orders", old, 2, command)
+        old = [[(str(number % 10), f"record {number} of orders-{index}", []) for number in range(2 * KILLS)] for index in range(2)]
+        self.assert_has_each_once("released", old, 2, self.released_command(2 * KILLS))
 
         # A leader may forget the producer of records that are so old.
         self.cluster.start_broker(2)
@@ -101,10 +132,7 @@ class AppendTest(BackupTestCase):
         self.append_with_kills("payments", command)
         self.assert_has_each_once("payments", old, 2, command)
 
-    def test_a_backup_of_the_first_release(self):
-        """It is of another cluster: see write_backup_of_kafka in tests/released/write_log_dirs.py."""
-        with tarfile.open(ROOT / "tests" / "released" / "log_dirs_3.tar.xz") as archive:
-            archive.extractall(self.work / "released", filter="data")
+    def test_transactions_in_a_backup_of_the_first_release(self):
         backup = self.work / "released" / "backup-of-kafka"
         self.driver.create_topic("ledger", [[1]], retention_ms=-1)
         self.start_load("ledger")
