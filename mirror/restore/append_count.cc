@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kPauseForFollowers{20};
 constexpr int kPausesForFollowersMax = 100;
+// Producers retry, and their clocks differ. So new records may be a little older than the last lost ones.
+constexpr int64_t kTimestampOverlapMs = 60'000;
 
 using VisitTargetBatch = std::function<absl::Status(const RecordBatchView&)>;
 
@@ -139,6 +141,32 @@ asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartit
   if (count.records == note.next.target.value) co_return absl::OkStatus();
   co_return AppendIsSpoiled(
       absl::StrCat("the target has ", count.records, " of the ", note.next.target.value, " appended records"));
+}
+
+asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch& search) {
+  const int64_t overlap_ms = std::min(kTimestampOverlapMs, (search.newest.value - search.oldest.value) / 2);
+  const Timestamp newest{search.newest.value - overlap_ms};
+  int64_t bytes = 0;
+  for (const RecordSet::Piece& piece : search.offsets.pieces()) {
+    CommittedBatches batches(reader, search.partition, piece.offsets.from, kFirstReadBytes);
+    batches.ExpectEndAt(piece.offsets.to);
+    for (Offset next = piece.offsets.from; next < piece.offsets.to;) {
+      if (bytes > search.bytes_max)
+        co_return absl::ResourceExhaustedError(
+            absl::StrCat("it ends after ", bytes, " bytes of ", search.partition.ToString()));
+      SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
+      if (batch == nullptr) break;
+      const RecordBatchView& view = batch->view;
+      const Timestamp time = view.RecordTimestamp(0);
+      if (!view.is_control() && view.base_offset() >= next && time >= search.oldest && time <= newest) {
+        search.found = view.base_offset();
+        co_return absl::OkStatus();
+      }
+      next = view.next_offset();
+      bytes += std::ssize(view.bytes());
+    }
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace slipstream

@@ -37,4 +37,15 @@ asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicP
 // Reads all batches from the append's first to its last, and checks that each of its records is there once, in order.
 asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition, const RestoreNote& note);
 
+// Copies keep their timestamps. So those whose notes are gone show as records that are as old as the ones to append.
+struct CopySearch {
+  TopicPartition partition;
+  RecordSet offsets;                           // where to search
+  Timestamp oldest, newest;                    // of the records to append
+  int64_t bytes_max = 0;                       // to read
+  std::optional<Offset> found = std::nullopt;  // the result: where the first such batch begins
+};
+// Reads uncommitted records. kResourceExhausted: it has read `bytes_max`, and more are left.
+asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch& search);
+
 }  // namespace slipstream

@@ -3,6 +3,7 @@
 import itertools
 import re
 import shlex
+import shutil
 import time
 
 from test_append import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, AppendTestCase, old
@@ -12,6 +13,7 @@ from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transac
 from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
 
 DELETE = "delete"
+RESTORE_NOTES_GROUP = "slipstream-mirror-restores"
 # What happens between four restore points: nothing, a deletion of the topic, or (partition, new log start offset).
 ACCIDENTS = {"deleted": (None, None, DELETE), "neighbours": (None, (0, 15), (1, 5)), "apart": ((0, 7), None, (0, 15)),
              "cut-and-deleted": ((0, 7), None, None, DELETE)}
@@ -118,7 +120,7 @@ class ChoiceTest(AppendTestCase):
 
 
 class CopiesTest(AppendTestCase):
-    """Offsets 0 to 19 are deleted, and an append gives them a second place from offset 40 on."""
+    """Offsets 0 to 19 are deleted. An append or a restore gives records a second place from offset 40 on."""
 
     def setUp(self):
         super().setUp()
@@ -192,6 +194,66 @@ class CopiesTest(AppendTestCase):
         self.backup = first
         self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
         self.check_once()
+
+    def test_copies_without_notes_are_named(self):
+        self.write_new()
+        self.assertNotIn("twice", self.append().stderr)
+        self.cluster.delete_group(NOTES_GROUP)
+        self.assertIn("orders-0 may get records twice: its offset 41 ", self.append("--dry-run").stderr)
+        self.back_up()
+        self.create_empty()
+        self.assertNotIn("twice", self.restore("--to-offset", 30).stderr)
+        self.cluster.delete_group(RESTORE_NOTES_GROUP)
+        self.assertIn("orders-0 may get records twice: its offset 0 ", self.append("--from-offset", 0, "--dry-run").stderr)
+
+    def test_a_search_for_copies_that_ends_early_says_so(self):
+        for _ in range(20):
+            self.cluster.put("orders", 0, [("key", "x" * 950_000)], -HOUR_MS // 2)
+        self.assertIn("The search for them is incomplete", self.append("--dry-run").stderr)
+
+    def refill(self):
+        moment = self.back_up()
+        self.cut(40)
+        self.restore("--at", moment, "--partition", 0)
+
+    def test_a_refilled_topic_comes_back_once(self):
+        self.refill()
+        self.back_up()
+        self.create_again()
+        self.assertNotIn("twice", self.append("--from-offset", 0).stderr)
+        self.check_once("new")
+
+    def test_a_refill_from_another_backup_is_named(self):
+        first, self.backup = self.backup, self.backup.with_name("second")
+        self.refill()
+        self.backup = first
+        self.back_up()
+        self.create_again()
+        self.assertRegex(self.append("--from-offset", 0, "--dry-run").stderr, "orders-0 may get records twice: .* offsets 0 to 39")
+
+    def test_a_restored_topic_stands_for_the_one_before(self):
+        self.cluster.delete("orders")
+        self.restore()
+        self.back_up()
+        self.create_again()
+        self.append()
+        self.append("--from-offset", 0)
+        self.check_once("new")
+
+    def test_two_copies_of_a_record_in_a_gap_come_back_once(self):
+        first, second = self.backup, self.backup.with_name("second")
+        shutil.copytree(first, second)
+        self.write(range(40, 50))
+        self.back_up()
+        for start in (50, 100):  # the first backup never gets a copy, and the second one never gets offsets 40 to 49
+            self.cut(start)
+            self.backup = first
+            self.append("--from-offset", 0)
+            self.backup = second
+            self.back_up("--accept-gaps")
+        self.create_again()
+        self.assertNotIn("twice", self.append("--from-offset", 0, "--accept-gaps").stderr)
+        self.check_once("new", *old(range(40, 50)))
 
     def test_an_append_that_cannot_finish_names_the_way_out(self):
         self.kill_after_write(1, "--append")

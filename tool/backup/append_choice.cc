@@ -28,7 +28,7 @@ bool KnowsRecordsOf(const TopicAtMoment& newer, const TopicAtMoment& older) {
 
 class AppendChooser {
  public:
-  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier, StoredAppendNotes& stored_notes)
+  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier, StoredNotes& stored_notes)
       : request_(request),
         earlier_(earlier),
         stored_notes_(stored_notes),
@@ -195,6 +195,8 @@ class AppendChooser {
     choice_.moment = &request_.SummaryOf(found.span.moment);
     choice_.since = &request_.SummaryOf(found.span.since);
     choice_.is_same_topic = request_.IsSameTopic(then);
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, request_.At(found.span.since));
+    if (choice_.is_same_topic) choice_.marks_since = since->marks;
     choice_.described = then->described;
     for (const auto& [name, records] : found.records) {
       const TopicPartition to = AtTarget(name);
@@ -228,7 +230,7 @@ class AppendChooser {
 
   const AppendRequest& request_;
   const EarlierWrites& earlier_;
-  StoredAppendNotes& stored_notes_;
+  StoredNotes& stored_notes_;
   const RestoreFlags& flags_;
   const bool has_range_;
   LackingRecords lacking_;
@@ -237,7 +239,7 @@ class AppendChooser {
 
 }  // namespace
 
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredAppendNotes& stored_notes) {
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredNotes& stored_notes) {
   SLIP_ASSIGN_OR_RETURN(EarlierWrites earlier, WithBackupExitCode(ReadEarlierWrites(request), ExitCode::kCannotStart));
   SLIP_ASSIGN_OR_RETURN(const std::vector<EarlierWrite> present,
                         WithBackupExitCode(FindPresentCopies(request, earlier, stored_notes), ExitCode::kCannotStart));

@@ -3,6 +3,8 @@
 
 #include <absl/status/statusor.h>
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,12 +17,13 @@ struct AppendChoice {
   const MomentSummary* moment = nullptr;  // has their ends and transactions; nullptr: there is nothing to append
   const MomentSummary* since = nullptr;   // has their starts. It is an earlier one if the topic itself has deleted them
   bool is_same_topic = false;
+  std::map<int32_t, PartitionMark> marks_since;  // those of `since`, if it is the same topic
   DescribedTopic described;
   RestoreTarget::Notes notes;        // those of earlier runs, and new ones, which have no producer and no count yet
   std::vector<std::string> remarks;  // what the target lacks besides. The last one says why there is nothing to append
 };
 
 // An unfinished run with the same flags has decided. After a finished one, only records that were lost since are new.
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredAppendNotes& stored_notes);
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredNotes& stored_notes);
 
 }  // namespace slipstream

@@ -62,4 +62,19 @@ TopicMoments::Found AppendRequest::FindEarlierLife(size_t moment) const {
   return moments.FindLastWith(topic, first);
 }
 
+absl::StatusOr<RecordSets> AppendRequest::FindStoredOffsets(size_t moment) const {
+  SLIP_ASSIGN_OR_RETURN(const size_t first, FindFirstOfLife(moment));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, At(first));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, At(moment));
+  PartitionRanges ranges;
+  for (const auto& [number, mark] : newest->marks) ranges[{topic, number}] = {LogStartAt(*oldest, number), mark.end};
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, SummaryOf(moment), ranges));
+  RecordSets stored;
+  for (const auto& [name, range] : ranges) {
+    RecordSet& records = stored[name] = RecordSet(range);
+    for (const OffsetRange& gap : plan.partitions.at(name).mark.gaps) records = records.Without(RecordSet(gap));
+  }
+  return stored;
+}
+
 }  // namespace slipstream

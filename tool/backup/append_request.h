@@ -7,6 +7,7 @@
 #include <string>
 
 #include "backup/topic_moments.h"
+#include "fetcher/client/record_set.h"
 #include "mirror/restore/topic_in_use.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/restore_command.h"
@@ -39,6 +40,8 @@ struct AppendRequest {
   absl::StatusOr<size_t> FindFirstOfLife(size_t moment) const;
   // Returns the last moment of the life before that of this moment.
   TopicMoments::Found FindEarlierLife(size_t moment) const;
+  // Returns the offsets that the backup has of this moment's life, up to the moment and without the gaps.
+  absl::StatusOr<RecordSets> FindStoredOffsets(size_t moment) const;
 };
 
 // Returns 0 for a partition that was added later.

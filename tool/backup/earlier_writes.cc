@@ -67,20 +67,11 @@ class EarlierWritesReader {
                        "name with --topic-prefix; only if no producer has written since, you can finish it without "
                        "--append"));
     if (note.source_topic != request_.topic) return absl::OkStatus();
-    const MomentSummary* const point = backup_.FindPoint(note.point);
-    writes_.has_unknown_restore |= point == nullptr;
-    if (point == nullptr) return absl::OkStatus();
-    const size_t moment = request_.IndexOf(point);
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.moments.At(request_.topic, moment));
-    if (then == nullptr || !then->marks.contains(partition)) return absl::OkStatus();
-    const PartitionMark& mark = then->marks.at(partition);
-    NotedWrite restored{.life = request_.LifeOf(*then),
-                        .records = RecordSet(note.range.value_or(OffsetRange{mark.start, mark.end})),
-                        .at_target = {note.first, note.next.target},
-                        .count = note.next.target - note.first,
-                        .has_unknown_hole = note.has_hole};
-    SLIP_RETURN_IF_ERROR(CheckNotRestoredSince(partition, restored));
-    if (!restored.records.empty()) writes_.all.push_back({partition, std::move(restored), moment});
+    writes_.has_unknown_restore |= backup_.FindPoint(note.point) == nullptr;
+    SLIP_ASSIGN_OR_RETURN(std::optional<EarlierWrite> restored, FindRestoredRecords(request_, partition, note));
+    if (!restored) return absl::OkStatus();
+    SLIP_RETURN_IF_ERROR(CheckNotRestoredSince(partition, restored->noted));
+    writes_.all.push_back(*std::move(restored));
     return absl::OkStatus();
   }
 
@@ -108,6 +99,23 @@ class EarlierWritesReader {
 };
 
 }  // namespace
+
+absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequest& request, int32_t partition,
+                                                                const RestoreNote& note) {
+  const MomentSummary* const point = request.backup.FindPoint(note.point);
+  if (point == nullptr) return std::nullopt;
+  const size_t moment = request.IndexOf(point);
+  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request.moments.At(request.topic, moment));
+  if (then == nullptr || !then->marks.contains(partition)) return std::nullopt;
+  const PartitionMark& mark = then->marks.at(partition);
+  NotedWrite restored{.life = request.LifeOf(*then),
+                      .records = RecordSet(note.range.value_or(OffsetRange{mark.start, mark.end})),
+                      .at_target = {note.first, note.next.target},
+                      .count = note.next.target - note.first,
+                      .has_unknown_hole = note.has_hole};
+  if (restored.records.empty()) return std::nullopt;
+  return EarlierWrite{partition, std::move(restored), moment};
+}
 
 absl::StatusOr<EarlierWrites> ReadEarlierWrites(const AppendRequest& request) {
   return EarlierWritesReader(request).Read();

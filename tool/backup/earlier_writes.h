@@ -25,6 +25,10 @@ struct EarlierWrites {
   bool has_unknown_restore = false;    // from a moment that this backup lacks
 };
 
+// Returns what a restore of the request's topic has written. nullopt: no record, or the backup lacks its moment.
+absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequest& request, int32_t partition,
+                                                                const RestoreNote& note);
+
 // kFailedPrecondition: something is unfinished there, and this append would disturb or duplicate it.
 absl::StatusOr<EarlierWrites> ReadEarlierWrites(const AppendRequest& request);
 

@@ -124,23 +124,12 @@ absl::Status LackingRecords::TakeOutDeleted(const NotedWrite& write, Present& pr
 }
 
 absl::StatusOr<RecordSets> LackingRecords::FindOwnLifeInBackup() const {
-  RecordSets stored;
   SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> last,
                         request_.moments.FindLastWith(request_.topic, request_.backup.history.moments.size()));
-  if (!last) return stored;
+  if (!last) return RecordSets();
   SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(*last));
-  if (!request_.IsSameTopic(newest)) return stored;
-  SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(*last));
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, request_.At(first));
-  PartitionRanges ranges;
-  for (const auto& [number, mark] : newest->marks)
-    ranges[{request_.topic, number}] = {LogStartAt(*oldest, number), mark.end};
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(request_.backup, request_.SummaryOf(*last), ranges));
-  for (const auto& [name, range] : ranges) {
-    RecordSet& records = stored[name] = RecordSet(range);
-    for (const OffsetRange& gap : plan.partitions.at(name).mark.gaps) records = records.Without(RecordSet(gap));
-  }
-  return stored;
+  if (!request_.IsSameTopic(newest)) return RecordSets();
+  return request_.FindStoredOffsets(*last);
 }
 
 // Only a new command that names both offsets may duplicate records.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -17,6 +18,12 @@ namespace {
 
 RecordSet CommonRecords(const RecordSet& one, const RecordSet& other) { return one.Without(one.Without(other)); }
 RecordSet RecordsFrom(Offset first) { return RecordSet(OffsetRange{first, Offset{INT64_MAX}}); }
+RecordSet JoinedRecords(const RecordSet& one, const RecordSet& other) {
+  const RecordSet all = RecordsFrom(Offset{0});
+  return all.Without(all.Without(one).Without(other));
+}
+
+using RecordsByLife = std::map<std::string, RecordSet>;  // of one partition
 
 // One write, as a relation between originals and copies.
 struct CopyingWrite {
@@ -27,7 +34,7 @@ struct CopyingWrite {
   RecordSet copied = {};  // the originals that it has surely copied
 
   RecordSet copies() const { return RecordSet(noted.at_target); }
-  bool has_each_offset() const { return noted.records.CountOffsets() == noted.count; }
+  bool has_each_offset() const { return !noted.has_unknown_hole && noted.records.CountOffsets() == noted.count; }
   bool has_no_others() const { return noted.at_target.to - noted.at_target.from == noted.count; }
   bool is_one_to_one() const { return has_each_offset() && has_no_others(); }
 
@@ -65,46 +72,37 @@ struct CopyingWrite {
   }
 };
 
-absl::StatusOr<GroupPositions> ReadStoredAppendNotes(const OpenedBackup& backup, const MomentSummary& moment) {
+absl::StatusOr<NotesOfMoment> ReadStoredNotes(const OpenedBackup& backup, const MomentSummary& moment) {
   SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, moment, PartitionRanges()));
   SLIP_ASSIGN_OR_RETURN(OffsetsByGroup groups, ReadGroups(*backup.store, plan, TransactionLedger()));
-  return std::move(groups[kAppendNotesGroup]);
+  NotesOfMoment notes;
+  for (const char* const group : {kRestoreNotesGroup, kAppendNotesGroup})
+    for (const auto& [to, position] : groups[group])
+      if (std::optional<RestoreNote> note = ParseRestoreNote(position.metadata)) notes.emplace(to, *std::move(note));
+  return notes;
 }
 
 class CopyTracer {
  public:
-  CopyTracer(const AppendRequest& request, const EarlierWrites& earlier, StoredAppendNotes& stored_notes)
+  CopyTracer(const AppendRequest& request, const EarlierWrites& earlier, StoredNotes& stored_notes)
       : request_(request), stored_notes_(stored_notes), own_life_(request.in_use.id.ToString()) {
     for (const auto& [to, note] : request.target.appends())
       if (to.topic == request.in_use.name && request.in_use.partitions.contains(to.partition))
         AddAppends(own_life_, to.partition, note);
     for (const EarlierWrite& write : earlier.all)
       if (write.restored_at) Add({own_life_, write.partition, write.noted});
+    for (const auto& [to, note] : request.target.notes())
+      if (to.topic == request.in_use.name && request.in_use.partitions.contains(to.partition))
+        AddIfUnknownRestore(own_life_, to.partition, note);
   }
 
   absl::StatusOr<std::vector<EarlierWrite>> FindPresent() {
     std::vector<EarlierWrite> present;
     if (writes_.empty()) return present;
     SLIP_RETURN_IF_ERROR(ReadLives());
-    std::map<std::pair<std::string, int32_t>, RecordSet> absent;  // by life and partition
-    const RecordSet all = RecordsFrom(Offset{0});
     for (const auto& [number, log] : request_.in_use.partitions)
-      absent[{own_life_, number}] = all.Without(RecordsFrom(log.start));
-    const auto absent_of = [&](const std::string& life, int32_t partition) -> RecordSet& {
-      return absent.try_emplace(std::pair(life, partition), all).first->second;
-    };
-    for (decltype(absent) before; before != absent;) {  // until nothing changes
-      before = absent;
-      for (const CopyingWrite& write : writes_) {
-        RecordSet& originals = absent_of(write.noted.life, write.partition);
-        RecordSet& copies = absent_of(write.into, write.partition);
-        originals = originals.Without(write.OriginalsOf(all.Without(copies)));
-        copies = copies.Without(write.CopiesOf(all.Without(originals)));
-      }
-    }
-    for (const auto& [place, records] : absent)
-      if (records != all)
-        present.push_back({place.second, NotedWrite{.life = place.first, .records = all.Without(records)}});
+      for (const auto& [life, records] : FindAllPlaces(own_life_, number, RecordsFrom(log.start)))
+        if (!records.empty()) present.push_back({number, NotedWrite{.life = life, .records = records}});
     return present;
   }
 
@@ -115,19 +113,14 @@ class CopyTracer {
     const std::string life = request_.LifeOf(*then);
     SLIP_ASSIGN_OR_RETURN(const RecordSets stored, ReadLife(moment));
     for (auto& [name, records] : chosen) {
-      // A place in a gap of the backup may have no record, so it never replaces another one.
-      for (const CopyingWrite& write : writes_) {
-        if (write.partition != name.partition || write.into != life || write.noted.life != life) continue;
-        records = records.Without(write.OriginalsOf(CommonRecords(records, stored.at(name))));
-        records = records.Without(write.CopiesOf(CommonRecords(records, stored.at(name))));
-      }
+      if (stored.contains(name)) DropSecondPlaces(life, name.partition, stored.at(name), records);
       const RecordSet suspects = FindSuspects(life, name.partition, records);
       if (suspects.empty()) continue;
-      warnings.push_back(absl::StrCat(
-          request_.in_use.name, "-", name.partition, " may get records twice: an earlier write has given those at ",
-          "offsets ", suspects.bounds().from.value, " to ", suspects.bounds().to.value - 1,
-          " of the backup a second place. To leave them out, choose others with --partition, --from-offset and "
-          "--to-offset"));
+      warnings.push_back(
+          absl::StrCat(request_.in_use.name, "-", name.partition,
+                       " may get records twice: an earlier restore or append may have made copies of the backup's ",
+                       "offsets ", suspects.bounds().from.value, " to ", suspects.bounds().to.value - 1,
+                       ". To leave them out, choose others with --partition, --from-offset and --to-offset"));
     }
     return warnings;
   }
@@ -152,6 +145,28 @@ class CopyTracer {
     }
   }
 
+  // A restore from a moment that this backup lacks may have copied any of the records before its own.
+  void AddIfUnknownRestore(const std::string& into, int32_t partition, const RestoreNote& note) {
+    if (note.first <= Offset{0} || request_.backup.FindPoint(note.point) != nullptr) return;
+    Add({into, partition,
+         NotedWrite{.life = into,
+                    .records = RecordSet(OffsetRange{Offset{0}, note.first}),
+                    .at_target = {note.first, note.next.target},
+                    .count = note.next.target - note.first,
+                    .has_unknown_hole = true}});
+  }
+
+  absl::Status AddStoredWrites(const std::string& into, int32_t partition, const RestoreNote& note) {
+    if (note.append) {
+      AddAppends(into, partition, note);
+    } else if (note.source_topic == request_.topic) {
+      AddIfUnknownRestore(into, partition, note);
+      SLIP_ASSIGN_OR_RETURN(const std::optional<EarlierWrite> restored, FindRestoredRecords(request_, partition, note));
+      if (restored) Add({into, partition, restored->noted});
+    }
+    return absl::OkStatus();
+  }
+
   // Reads the newest life first, since copies lie in the life of their originals or in a later one.
   absl::Status ReadLives() {
     SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
@@ -166,20 +181,18 @@ class CopyTracer {
     return absl::OkStatus();
   }
 
-  // Adds the appends into the moment's life. Returns what the backup has of it, if a write has copied from there.
+  // Adds the writes into the moment's life. Returns what the backup has of it, if it has originals or copies.
   absl::StatusOr<RecordSets> ReadLife(size_t moment) {
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
     const std::string life = request_.LifeOf(*then);
     if (life != own_life_ && !then->described.id.IsZero()) {
-      for (const auto& [to, position] : NotesAt(moment)) {
-        if (to.topic != request_.topic) continue;
-        const std::optional<RestoreNote> note = ParseRestoreNote(position.metadata);
-        if (note && note->append && note->target_topic_id == then->described.id) AddAppends(life, to.partition, *note);
-      }
+      for (const auto& [to, note] : NotesAt(moment))
+        if (to.topic == request_.topic && note.target_topic_id == then->described.id)
+          SLIP_RETURN_IF_ERROR(AddStoredWrites(life, to.partition, note));
     }
-    if (std::ranges::none_of(writes_, [&](const CopyingWrite& write) { return write.noted.life == life; }))
-      return RecordSets();
-    SLIP_ASSIGN_OR_RETURN(RecordSets stored, FindStored(moment, *then));
+    const auto is_of_life = [&](const CopyingWrite& write) { return write.noted.life == life || write.into == life; };
+    if (std::ranges::none_of(writes_, is_of_life)) return RecordSets();
+    SLIP_ASSIGN_OR_RETURN(RecordSets stored, request_.FindStoredOffsets(moment));
     for (CopyingWrite& write : writes_)
       if (write.noted.life == life && write.is_whole && write.copied.empty())
         write.copied = CommonRecords(write.noted.records, stored[{request_.topic, write.partition}]);
@@ -187,31 +200,58 @@ class CopyTracer {
   }
 
   // Damaged groups must not keep the records from coming back.
-  const GroupPositions& NotesAt(size_t moment) {
+  const NotesOfMoment& NotesAt(size_t moment) {
     const auto [found, is_new] = stored_notes_.try_emplace(moment);
     if (!is_new) return found->second;
-    absl::StatusOr<GroupPositions> read = ReadStoredAppendNotes(request_.backup, request_.SummaryOf(moment));
+    absl::StatusOr<NotesOfMoment> read = ReadStoredNotes(request_.backup, request_.SummaryOf(moment));
     if (read.ok())
       found->second = *std::move(read);
     else
-      PrintTrouble(absl::StrCat("records that earlier appends wrote may be duplicated, since their notes in ",
-                                request_.AtFlagOf(moment), " cannot be read: ", read.status().message()));
+      PrintTrouble(
+          absl::StrCat("records that earlier restores or appends wrote may be duplicated, since their notes in ",
+                       request_.AtFlagOf(moment), " cannot be read: ", read.status().message()));
     return found->second;
   }
 
-  absl::StatusOr<RecordSets> FindStored(size_t moment, const TopicAtMoment& then) const {
-    SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(moment));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, request_.At(first));
-    PartitionRanges ranges;
-    for (const auto& [number, mark] : then.marks)
-      ranges[{request_.topic, number}] = {LogStartAt(*oldest, number), mark.end};
-    SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(request_.backup, request_.SummaryOf(moment), ranges));
-    RecordSets stored;
-    for (const auto& [name, range] : ranges) {
-      RecordSet& records = stored[name] = RecordSet(range);
-      for (const OffsetRange& gap : plan.partitions.at(name).mark.gaps) records = records.Without(RecordSet(gap));
+  // Returns `records`, and all that are surely their originals or copies, also over several writes.
+  RecordsByLife FindAllPlaces(const std::string& life, int32_t partition, const RecordSet& records) const {
+    RecordsByLife places = {{life, records}};
+    for (RecordsByLife before; before != places;) {
+      before = places;
+      for (const CopyingWrite& write : writes_) {
+        if (write.partition != partition) continue;
+        RecordSet& originals = places[write.noted.life];
+        RecordSet& copies = places[write.into];
+        originals = JoinedRecords(originals, write.OriginalsOf(copies));
+        copies = JoinedRecords(copies, write.CopiesOf(originals));
+      }
     }
-    return stored;
+    return places;
+  }
+
+  // Prefers a copy to its original. A place outside `stored` may have no record, so it never replaces another one.
+  void DropSecondPlaces(const std::string& life, int32_t partition, const RecordSet& stored, RecordSet& chosen) const {
+    const auto keep = [&](const RecordSet& offsets) {
+      const RecordSet kept = CommonRecords(CommonRecords(chosen, stored), offsets);
+      chosen = chosen.Without(FindAllPlaces(life, partition, kept).at(life).Without(offsets));
+    };
+    std::vector<const CopyingWrite*> writes;
+    for (const CopyingWrite& write : writes_)
+      if (write.partition == partition && write.into == life) writes.push_back(&write);
+    std::ranges::sort(writes, std::greater(), [](const CopyingWrite* write) { return write->noted.at_target.from; });
+    RecordSet originals = chosen;
+    for (const CopyingWrite* const write : writes) {
+      keep(write->copies());
+      originals = originals.Without(write->copies());
+    }
+    keep(originals);
+  }
+
+  // Returns the originals of `write` whose copies may be in the topic after this append.
+  RecordSet FindReturning(const CopyingWrite& write, const std::string& life, const RecordSet& chosen) const {
+    if (write.into == own_life_ && write.noted.at_target.to > request_.in_use.partitions.at(write.partition).start)
+      return write.noted.records;
+    return write.into == life ? write.Suspects(chosen, /*to_copies=*/false) : RecordSet();
   }
 
   // Returns the chosen records whose other place may be chosen too, or may have come back by another write.
@@ -222,20 +262,19 @@ class CopyTracer {
       const bool has_originals = write.noted.life == life, has_copies = write.into == life;
       if (has_originals && has_copies) rest = rest.Without(write.Suspects(chosen, /*to_copies=*/false));
       for (const CopyingWrite& other : writes_) {
-        if (&other == &write || other.partition != partition || other.into != own_life_ ||
-            other.noted.at_target.to <= request_.in_use.partitions.at(partition).start)
-          continue;
+        if (&other == &write || other.partition != partition) continue;
+        const RecordSet returning = FindReturning(other, life, chosen);
         if (has_originals && other.noted.life == write.into)
-          rest = rest.Without(write.Suspects(other.noted.records, /*to_copies=*/false));
+          rest = rest.Without(write.Suspects(returning, /*to_copies=*/false));
         if (has_copies && other.noted.life == write.noted.life)
-          rest = rest.Without(write.Suspects(other.noted.records, /*to_copies=*/true));
+          rest = rest.Without(write.Suspects(returning, /*to_copies=*/true));
       }
     }
     return chosen.Without(rest);
   }
 
   const AppendRequest& request_;
-  StoredAppendNotes& stored_notes_;
+  StoredNotes& stored_notes_;
   const std::string own_life_;  // of the topic in use
   std::vector<CopyingWrite> writes_;
 };
@@ -243,13 +282,12 @@ class CopyTracer {
 }  // namespace
 
 absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest& request, const EarlierWrites& earlier,
-                                                            StoredAppendNotes& stored_notes) {
+                                                            StoredNotes& stored_notes) {
   return CopyTracer(request, earlier, stored_notes).FindPresent();
 }
 
 absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
-                                                      StoredAppendNotes& stored_notes, size_t moment,
-                                                      RecordSets& chosen) {
+                                                      StoredNotes& stored_notes, size_t moment, RecordSets& chosen) {
   return CopyTracer(request, earlier, stored_notes).KeepOne(moment, chosen);
 }
 

@@ -1,4 +1,5 @@
-// After an append a record has two places: the original and its copy. This follows the notes from one to the other.
+// Follows the notes of restores and appends from a record to its copies, and back. Each of them is a place of the
+// record.
 //
 // The target has the notes about the topic in use. Kafka deletes them with their topic, so those about other lives come
 // from the groups in the backup. A record is left out only if it surely has another place. All calls block.
@@ -15,16 +16,17 @@
 
 namespace slipstream {
 
-// The offsets of kAppendNotesGroup, by moment. The topics of a run share them, since each costs a download.
-using StoredAppendNotes = std::map<size_t, GroupPositions>;
+// The notes of restores and appends in the backup's groups, by moment. The topics of a run share them, since each
+// moment costs a download.
+using NotesOfMoment = std::multimap<TopicPartition, RestoreNote>;
+using StoredNotes = std::map<size_t, NotesOfMoment>;
 
 // Returns the records of each life that the topic has now, also as copies of copies. They have no `at_target`.
 absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest& request, const EarlierWrites& earlier,
-                                                            StoredAppendNotes& stored_notes);
+                                                            StoredNotes& stored_notes);
 
 // Keeps one place of each record that `chosen` has twice. Returns warnings about those that may still be duplicated.
 absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
-                                                      StoredAppendNotes& stored_notes, size_t moment,
-                                                      RecordSets& chosen);
+                                                      StoredNotes& stored_notes, size_t moment, RecordSets& chosen);
 
 }  // namespace slipstream

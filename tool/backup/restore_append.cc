@@ -19,7 +19,9 @@
 #include "link/topics/noted_origins.h"
 #include "log/status.h"
 #include "mirror/cluster_append.h"
+#include "mirror/restore/append_count.h"
 #include "mirror/restore/ranged_source.h"
+#include "session/admin/ask_at_once.h"
 #include "settings/time/point_in_time.h"
 #include "tool/backup/append_choice.h"
 #include "tool/backup/restore_end.h"
@@ -34,11 +36,15 @@
 namespace slipstream {
 namespace {
 
+// The search for copies reads as much of a partition as the append writes there, or this much.
+constexpr int64_t kCopySearchBytesMin = 16 << 20;
+
 // The topics whose records end in one moment.
 struct AppendOfMoment {
   std::map<std::string, AppendChoice> topics;  // by their names at the target
   std::optional<PlannedRestore> planned;
   TransactionLedger ledger;
+  RecordSurveys surveys;  // of the new appends
 };
 
 bool IsNewAppend(const RestoreNote& note) { return note.producer.producer_id < 0; }
@@ -120,6 +126,8 @@ class ClusterAppendRun {
     SLIP_CO_RETURN_IF_ERROR(ChooseAll(names));
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await RefuseCopies()));
     for (auto& [entry, append] : appends_) SLIP_CO_RETURN_IF_ERROR(Plan(append));
+    for (const auto& [entry, append] : appends_)
+      for (const auto& [name, choice] : append.topics) co_await WarnOfUnnotedCopies(choice, append.surveys);
     co_return absl::OkStatus();
   }
 
@@ -159,7 +167,7 @@ class ClusterAppendRun {
     std::set<std::string> topics;
     for (const auto& [from, to] : names) topics.insert(from);
     TopicMoments moments(backup_.catalog, backup_.history, std::move(topics));
-    StoredAppendNotes stored_notes;
+    StoredNotes stored_notes;
     std::vector<std::string> remarks;
     for (const auto& [from, to] : names) {
       if (!in_use_.contains(to))
@@ -240,6 +248,7 @@ class ClusterAppendRun {
           absl::DataLossError(absl::StrCat(surveys.status().message(), "; --accept-gaps appends the whole records")),
           ExitCode::kDivergence);
     if (!surveys.ok()) return WithBackupExitCode(surveys.status(), ExitCode::kCannotStart);
+    append.surveys = *surveys;
     for (auto& [name, choice] : append.topics) {
       for (auto& [to, note] : choice.notes)
         if (const TopicPartition from{note.source_topic, to.partition}; IsNewAppend(note))
@@ -249,6 +258,45 @@ class ClusterAppendRun {
       SLIP_RETURN_IF_ERROR(CannotStart(CheckBatchesFit(in_use_.at(name), choice, *surveys)));
     }
     return absl::OkStatus();
+  }
+
+  // Returns the offsets of the partition that were written after the loss, and that no note explains.
+  RecordSet FindUnnotedOffsets(const TopicPartition& to, const AppendChoice& choice) const {
+    const PartitionInUse& log = in_use_.at(to.topic).partitions.at(to.partition);
+    const auto mark = choice.marks_since.find(to.partition);
+    RecordSet offsets(
+        OffsetRange{mark == choice.marks_since.end() ? log.start : std::max(log.start, mark->second.end), log.end});
+    for (const NotedWrite& write : choice.notes.at(to).append->earlier)
+      offsets = offsets.Without(RecordSet(write.at_target));
+    const auto restore = target_.notes().find(to);
+    if (restore == target_.notes().end() || backup_.FindPoint(restore->second.point) == nullptr) return offsets;
+    return offsets.Without(RecordSet(OffsetRange{restore->second.first, restore->second.next.target}));
+  }
+
+  // Timestamps prove nothing, since producers may choose them. So this never refuses.
+  asio::awaitable<void> WarnOfUnnotedCopies(const AppendChoice& choice, const RecordSurveys& surveys) {
+    std::vector<CopySearch> searches;
+    for (const auto& [to, note] : choice.notes) {
+      if (!IsNewAppend(note) || note.append->records.count == 0) continue;
+      const RecordSurvey& survey = surveys.at({note.source_topic, to.partition});
+      searches.push_back({to, FindUnnotedOffsets(to, choice), survey.oldest, survey.newest,
+                          std::max(survey.bytes, kCopySearchBytesMin)});
+    }
+    const auto search = [&](size_t i) { return SearchForCopy(target_.uncommitted_reader(), searches[i]); };
+    const std::vector<absl::Status> results = co_await AskEachIndex(io_, searches.size(), kAppendsReadAtOnce, search);
+    bool has_failed = false;
+    for (size_t i = 0; i < searches.size(); ++i) {
+      const TopicPartition& to = searches[i].partition;
+      if (searches[i].found)
+        PrintTrouble(absl::StrCat(to.ToString(), " may get records twice: its offset ", searches[i].found->value,
+                                  " is as old as they are, and no note of a restore or append explains it. Look at the "
+                                  "records from there on, and leave out those that it has with a range"));
+      else if (!results[i].ok() && !std::exchange(has_failed, true))
+        PrintTrouble(absl::StrCat("topic ", to.topic,
+                                  " gets records twice if it has them from a restore or append whose notes are gone. "
+                                  "The search for them is incomplete: ",
+                                  results[i].message()));
+    }
   }
 
   absl::Status CheckRecords(const TopicInUse& topic, const AppendChoice& choice) const {
