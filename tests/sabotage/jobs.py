@@ -10,7 +10,7 @@ import sys
 from copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy, SharedCopy
 from folders import HERE
 from ports import free_port_range
-from program_runs import Slipstream, program
+from program_runs import EXIT_DIVERGENCE, Slipstream, program
 from reader import FOREVER, Contents
 from sites import ObjectStore
 from workload import DAY_MS, HOUR_MS
@@ -86,6 +86,10 @@ class Job:
 
     def after_wave(self):
         """The source has got more records."""
+
+    def count_refills(self):
+        """Returns how many runs have failed for lost records that a later run can only write behind the others."""
+        return 0
 
     def original(self):
         """Returns what a run or a `verify` that begins now has to find in the copy."""
@@ -357,6 +361,9 @@ class Append(RestoreIntoCluster):
 
     def arguments(self):
         return [*super().arguments(), "--append", "--from-offset", 0]
+
+    def count_refills(self):
+        return sum(run.process.returncode == EXIT_DIVERGENCE and "has deleted appended records" in run.stderr for run in self.scene.runs)
 
     def start_swapped(self):
         return self.scene.start("restore", self.backup.directory, "--target", self.source.address, *self.selection(), "--append")

@@ -218,9 +218,9 @@ def compare_keys(goal, source, copy):
         yield f"has {len(foreign)} values that the source never had, such as that of {foreign[0]}"
 
 
-def compare_records(goal, source, copy, retention_ms, may_lack_head):
+def compare_records(goal, source, copy, retention_ms, may_lack_head, steps_back_max):
     values = [record.value or b"" for record in copy]
-    if any(one >= following for one, following in zip(values, values[1:])):
+    if len(set(values)) < len(values) or sum(one > following for one, following in zip(values, values[1:])) > steps_back_max:
         yield "has records twice, or out of order"
     at_source, at_copy = ({(record.key, record.value) for record in side} for side in (source, copy))
     first = source[0].value if source else b"~"
@@ -252,10 +252,11 @@ def compare_group(goal, source, copy):
             yield kind, f"the group has an old offset of {topic}-{index}"
 
 
-def compare(goal, source, copy, with_group, retention_ms=FOREVER):
+def compare(goal, source, copy, with_group, retention_ms=FOREVER, steps_back_max=0):
     """Yields (kind, text) for all that keeps the copy from being complete.
 
-    `goal` is what the source had when the work began. `source` was read after `copy`. The user has asked for `retention_ms`."""
+    `goal` is what the source had when the work began. `source` was read after `copy`. The user has asked for `retention_ms`.
+    `steps_back_max`: how often an older record may follow a newer one in a partition."""
     for name, wanted in goal.topics.items():
         original, copied = source.topics[name], copy.topics.get(name)
         if not copied:
@@ -269,7 +270,7 @@ def compare(goal, source, copy, with_group, retention_ms=FOREVER):
         for index, records in wanted.partitions.items():
             sides = (records, original.partitions[index], copied.partitions.get(index, []))
             by_size = original.limit("retention.bytes") < FOREVER
-            texts = compare_keys(*sides) if original.is_compacted else compare_records(*sides, retention, by_size)
+            texts = compare_keys(*sides) if original.is_compacted else compare_records(*sides, retention, by_size, steps_back_max)
             yield from ((LOSS, f"{name}-{index} {text}") for text in texts)
     if with_group:
         yield from compare_group(goal, source, copy)

@@ -127,7 +127,7 @@ class Scene:
             copy = self.job.copy.read()
         except Refused as refusal:
             return [(reader.LOSS, f"the copy cannot be read: {refusal}")]
-        return list(reader.compare(goal, self.workload.read(), copy, with_group, self.job.retention_ms))
+        return list(reader.compare(goal, self.workload.read(), copy, with_group, self.job.retention_ms, self.job.count_refills()))
 
     def _judge(self, who, succeeded, goal, with_group, is_gate):
         """If somebody has reported success, the reader finds the copy complete. Without an act everybody reports success."""

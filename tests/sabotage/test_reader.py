@@ -48,6 +48,12 @@ class ReaderTest(unittest.TestCase):
             with self.subTest(values):
                 self.assertEqual(not list(compare(source, source, side(values), with_group=False)), is_complete)
 
+    def test_a_refill_may_step_back_once_and_repeats_nothing(self):
+        source = side("abcd")
+        for values, is_complete in (("abcd", True), ("cdab", True), ("dcab", False), ("bcdab", False), ("cda", False)):
+            with self.subTest(values):
+                self.assertEqual(not list(compare(source, source, side(values), with_group=False, steps_back_max=1)), is_complete)
+
     def test_an_original_may_grow_but_lose_nothing(self):
         for settings, values, is_intact in ((KEEPS, "abc", True), (KEEPS, "b", False), (COMPACTS, "abc", True), (COMPACTS, "ab-", False)):
             with self.subTest(values):
