@@ -1,9 +1,13 @@
 #include "mirror/restore/restore_note.h"
 
+#include <absl/strings/escaping.h>
+
 #include <algorithm>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "log/compression.h"
 #include "log/crc32c.h"
 
 namespace slipstream {
@@ -11,47 +15,100 @@ namespace {
 
 // Releases that know no ranges must not resume a note with one, so it has another format.
 constexpr int kRestoreNoteFormat = 1, kRangeNoteFormat = 2;
+constexpr size_t kUnpackedNoteBytesMax = 16 << 20;
 
 Offset NotedOffset(const nlohmann::json& number) { return Offset{number.get<int64_t>()}; }
 
-// A piece is [from, to], or [from, to, has_all, [exceptions]].
-nlohmann::json PrintNotedRecords(const RecordSet& records) {
+// A piece is [its distance from `last`, its length], and then [has_all, changes] if it has exceptions. The changes are
+// the producers in which it differs from the previous piece with exceptions, each as the distance from the one before.
+// So an open transaction takes the same few bytes, however many others are open. Moves `last` to the end of the set.
+nlohmann::json PrintNotedRecords(const RecordSet& records, Offset& last) {
   nlohmann::json pieces = nlohmann::json::array();
+  std::set<int64_t> before;
+  int64_t last_producer = 0;
   for (const auto& [offsets, has_all, exceptions] : records.pieces()) {
-    pieces.push_back(nlohmann::json::array({offsets.from.value, offsets.to.value}));
+    pieces.push_back(nlohmann::json::array({offsets.from - last, offsets.to - offsets.from}));
+    last = offsets.to;
     if (exceptions.empty()) continue;
+    std::vector<int64_t> changes;
+    std::ranges::set_symmetric_difference(before, exceptions, std::back_inserter(changes));
+    for (int64_t& change : changes) {
+      const int64_t producer = change;
+      change -= std::exchange(last_producer, producer);
+    }
+    before = exceptions;
     pieces.back().push_back(has_all);
-    pieces.back().push_back(exceptions);
+    pieces.back().push_back(changes);
   }
   return pieces;
 }
 
 // Throws as nlohmann::json does.
-RecordSet ParseNotedRecords(const nlohmann::json& json) {
+RecordSet ParseNotedRecords(const nlohmann::json& json, Offset& last) {
   RecordSet records;
+  std::set<int64_t> exceptions;
+  int64_t producer = 0;
   for (const nlohmann::json& piece : json) {
-    const OffsetRange offsets{NotedOffset(piece.at(0)), NotedOffset(piece.at(1))};
-    if (piece.size() == 2)
+    const Offset from = last + piece.at(0).get<int64_t>();
+    last = from + piece.at(1).get<int64_t>();
+    const OffsetRange offsets{from, last};
+    if (piece.size() == 2) {
       records.Add({offsets});
-    else
-      records.Add({offsets, piece.at(2).get<bool>(), piece.at(3).get<std::set<int64_t>>()});
+      continue;
+    }
+    for (const nlohmann::json& change : piece.at(3)) {
+      producer += change.get<int64_t>();
+      if (exceptions.erase(producer) == 0) exceptions.insert(producer);
+    }
+    records.Add({offsets, piece.at(2).get<bool>(), exceptions});
   }
   return records;
 }
 
-nlohmann::json PrintAppendNote(const AppendNote& note) {
+// Returns the earlier writes and the chosen records as JSON, in gzip and base64: a broker takes 4,096 bytes of a note.
+// Distances compress better than offsets.
+std::string PackNotedWrites(const AppendNote& note) {
   nlohmann::json earlier = nlohmann::json::array();
-  for (const NotedWrite& write : note.earlier)
-    earlier.push_back(nlohmann::json::array({write.life, PrintNotedRecords(write.records), write.at_target.from.value,
-                                             write.at_target.to.value, write.count, write.has_unknown_hole}));
+  Offset source{0}, target{0};
+  for (const NotedWrite& write : note.earlier) {
+    const int64_t length = write.at_target.to - write.at_target.from;
+    earlier.push_back(
+        nlohmann::json::array({write.life, PrintNotedRecords(write.records, source), write.at_target.from - target,
+                               length, length - write.count, write.has_unknown_hole}));
+    target = write.at_target.to;
+  }
+  const std::string text = nlohmann::json::array({std::move(earlier), PrintNotedRecords(note.chosen, source)}).dump();
+  const std::vector<std::byte> packed = Compress(Compression::kGzip, AsBytes(text));
+  return absl::Base64Escape(AsText(packed));
+}
+
+// Throws as nlohmann::json does.
+void UnpackNotedWrites(const std::string& base64, AppendNote& note) {
+  std::string packed, text;  // an empty text is no JSON
+  if (absl::Base64Unescape(base64, &packed)) {
+    const auto plain = Decompress(Compression::kGzip, AsBytes(packed), kUnpackedNoteBytesMax);
+    if (plain.ok()) text = std::string(AsText(*plain));
+  }
+  const nlohmann::json json = nlohmann::json::parse(text);
+  Offset source{0}, target{0};
+  for (const nlohmann::json& each : json.at(0)) {
+    const Offset from = target + each.at(2).get<int64_t>();
+    const int64_t length = each.at(3).get<int64_t>();
+    target = from + length;
+    note.earlier.push_back({each.at(0).get<std::string>(), ParseNotedRecords(each.at(1), source),
+                            OffsetRange{from, target}, length - each.at(4).get<int64_t>(), each.at(5).get<bool>()});
+  }
+  note.chosen = ParseNotedRecords(json.at(1), source);
+}
+
+nlohmann::json PrintAppendNote(const AppendNote& note) {
   const AppendedRecords& records = note.records;
   return {{"life", note.life},
           {"since", note.since},
           {"records", {records.count, records.bytes, records.age_ms, records.lead_ms}},
           {"batches", {note.first_batch.value, note.checkpoint.value}},
-          {"chosen", PrintNotedRecords(note.chosen)},
           {"start", note.log_start.value},
-          {"earlier", std::move(earlier)}};
+          {"writes", PackNotedWrites(note)}};
 }
 
 // Throws as nlohmann::json does.
@@ -63,14 +120,8 @@ AppendNote ParseAppendNote(const nlohmann::json& json) {
   note.records = {number(0), number(1), number(2), number(3)};
   note.first_batch = NotedOffset(json.at("batches").at(0));
   note.checkpoint = NotedOffset(json.at("batches").at(1));
-  note.chosen = ParseNotedRecords(json.at("chosen"));
   note.log_start = NotedOffset(json.at("start"));
-  for (const nlohmann::json& each : json.at("earlier"))
-    note.earlier.push_back({each.at(0).get<std::string>(),
-                            ParseNotedRecords(each.at(1)),
-                            {NotedOffset(each.at(2)), NotedOffset(each.at(3))},
-                            each.at(4).get<int64_t>(),
-                            each.at(5).get<bool>()});
+  UnpackNotedWrites(json.at("writes").get<std::string>(), note);
   return note;
 }
 

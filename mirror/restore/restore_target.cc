@@ -222,7 +222,8 @@ asio::awaitable<absl::Status> RestoreTarget::StoreAppends(Notes notes) {
   if (!error.ok() || *error == KafkaError::kNone) co_return LacksAppendNotes(error.status());
   if (*error == KafkaError::kOffsetMetadataTooLarge)
     co_return absl::FailedPreconditionError(
-        "an append needs notes in the target, which refuses their size; raise its offset.metadata.max.bytes");
+        "an append needs notes in the target, which refuses their size; set its offset.metadata.max.bytes to the "
+        "default of 4096, or restore under another name with --topic-prefix, without --append");
   co_return LacksAppendNotes(admin_.GroupRefusal(kAppendNotesGroup, "writing notes", *error));
 }
 

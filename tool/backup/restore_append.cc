@@ -38,6 +38,8 @@ namespace {
 
 // The search for copies reads as much of a partition as the append writes there, or this much.
 constexpr int64_t kCopySearchBytesMin = 16 << 20;
+// The brokers' default for offset.metadata.max.bytes, and what the numbers in a note may gain while its append runs.
+constexpr size_t kAppendNoteBytesMax = 4096, kAppendNoteGrowthBytes = 160;
 
 // The topics whose records end in one moment.
 struct AppendOfMoment {
@@ -84,6 +86,28 @@ absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice
   return absl::FailedPreconditionError(
       absl::StrCat("topic ", topic.name, " of the target has max.message.bytes=", limit,
                    ", and would refuse a record batch of ", largest, " bytes; raise it above that"));
+}
+
+absl::Status CheckNotesFit(const AppendChoice& choice) {
+  for (const auto& [to, note] : choice.notes) {
+    if (!IsNewAppend(note) || PrintRestoreNote(note, SIZE_MAX).size() + kAppendNoteGrowthBytes <= kAppendNoteBytesMax)
+      continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        to.ToString(), " has too many open transactions or earlier appends for a note of ", kAppendNoteBytesMax,
+        " bytes. Restore under another name with --topic-prefix, without --append",
+        note.append->earlier.empty() ? "; or choose fewer transactions with --at or a range"
+                                     : absl::StrCat("; or delete the topic's offsets in group ", kAppendNotesGroup,
+                                                    ", and give a range without the records that it has got")));
+  }
+  return absl::OkStatus();
+}
+
+// A range, or a loss in several steps, has records of several moments.
+std::string DescribeAppendedRecords(const AppendChoice& choice) {
+  const std::string since = FormatMomentTime(choice.since->time);
+  if (choice.is_same_topic) return absl::StrCat("that it has deleted since ", since);
+  if (choice.since == choice.moment) return absl::StrCat("of the topic as it was at ", since);
+  return absl::StrCat("that the topic had between ", since, " and ", FormatMomentTime(choice.moment->time));
 }
 
 // One run of `restore --append`. It plans and checks all topics before it writes to one.
@@ -256,6 +280,7 @@ class ClusterAppendRun {
       PrintChoice(name, choice);
       SLIP_RETURN_IF_ERROR(CheckRecords(in_use_.at(name), choice));
       SLIP_RETURN_IF_ERROR(CannotStart(CheckBatchesFit(in_use_.at(name), choice, *surveys)));
+      SLIP_RETURN_IF_ERROR(CannotStart(CheckNotesFit(choice)));
     }
     return absl::OkStatus();
   }
@@ -316,7 +341,7 @@ class ClusterAppendRun {
   void PrintChoice(const std::string& topic, const AppendChoice& choice) const {
     int64_t records = 0;
     for (const auto& [to, note] : choice.notes) records += note.append->records.count;
-    const std::string counted = Counted(records, "record", "records"), since = FormatMomentTime(choice.since->time);
+    const std::string counted = Counted(records, "record", "records");
     if (flags_.backup.format == "json")
       PrintJsonLine({{"type", "append"},
                      {"topic", topic},
@@ -327,8 +352,8 @@ class ClusterAppendRun {
     else if (!HasWorkLeft(choice))
       PrintTo(stdout, "{}: an earlier run has appended {}; for others, give another --at or range\n", topic, counted);
     else
-      PrintTo(stdout, "{}: {} {} {}. They come after newer records, and its consumers will read them\n", topic, counted,
-              choice.is_same_topic ? "that it has deleted since" : "of the topic as it was at", since);
+      PrintTo(stdout, "{}: {} {}. They come after newer records, and its consumers will read them\n", topic, counted,
+              DescribeAppendedRecords(choice));
     std::fflush(stdout);
   }
 
