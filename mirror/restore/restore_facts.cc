@@ -36,9 +36,16 @@ CopyNote CopyNoteOfRestored(const RestoredPartition& partition) {
   return copy;
 }
 
-AuditedOffset ExpectRestoredOffset(const RestoredPartition& partition, Offset committed) {
+// `end`: of the partition at the source.
+AuditedOffset ExpectRestoredOffset(const RestoredPartition& partition, Offset committed, Offset end) {
   AuditedOffset offset;
   offset.partition = partition.copy.target;
+  // Without a note, only the same records at the same offsets can prove the partition.
+  if (!partition.is_begun()) {
+    offset.place.lowest = std::min(committed, end);
+    offset.place.highest = std::max(committed, partition.start);
+    return offset;
+  }
   offset.is_copied = partition.note.step != RestoreStep::kWriting;
   if (offset.is_copied && partition.note.places)
     offset.place.lowest = offset.place.highest = partition.PlaceOf(committed);
@@ -74,7 +81,7 @@ AuditFacts ExpectRestored(const RestoreOrder& order, const RestoredPartitions& p
       GroupFacts& group = groups[commit.group];
       group.name = group.copy_name = commit.group;
       if (!group.offsets.ok()) group.offsets = std::vector<AuditedOffset>();
-      group.offsets->push_back(ExpectRestoredOffset(partition, commit.offset));
+      group.offsets->push_back(ExpectRestoredOffset(partition, commit.offset, end));
       if (before == earlier.end() || before->second.LacksGroup(commit.group)) continue;
       group.is_handed_over = true;
       group.offsets->back().place.lowest = Offset{0};  // its owner may have reset it

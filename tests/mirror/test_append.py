@@ -452,6 +452,19 @@ class PartitionTest(AppendTestCase):
             self.assertEqual([self.values(0), self.values(1)], [old(range(20))] * 2)
             self.assertIn("applied to 1 topic", self.restore("--partition", 0, "--apply-retention").stdout)
 
+    def test_verify_expects_the_groups_of_other_partitions_unmoved(self):
+        for partition in (0, 1):
+            self.write(range(20), partition)
+            self.cluster.commit("billing", "orders", partition, 10)
+        moment = self.back_up()
+        self.cluster.delete_records("orders", 1, 20)
+        self.restore("--at", moment, "--partition", 1)
+        verify = ("verify", "--complete", self.backup, "--topic", "orders", "--at", moment, "--target", self.cluster.proxy.address)
+        self.assertNotIn("ahead", self.check(EXIT_DIVERGENCE, *verify).stdout)
+        self.check(EXIT_DONE, *verify, "--records")
+        self.cluster.commit("billing", "orders", 0, 15)
+        self.assertIn("orders-0 at offset 15 instead of 10", self.check(EXIT_DIVERGENCE, *verify, "--records").stdout)
+
     def test_further_partitions_get_the_moment_of_the_first(self):
         self.write(range(10), partition=1)
         self.back_up()
