@@ -113,16 +113,43 @@ class AppendRemarker {
       SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastMomentWithSome(last));
       return since.has_value();
     }
-    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(last));
-    for (const auto& [name, bounds] : BoundsOfRecords(*lacking))
+    SLIP_ASSIGN_OR_RETURN(const RecordSets lacking, FindLackingInBackup(last));
+    for (const auto& [name, bounds] : BoundsOfRecords(lacking))
       if (!then_.marks.contains(name.partition) || bounds.to > then_.marks.at(name.partition).end) return true;
     return false;
+  }
+
+  // Leaves out the records that were deleted before the backup took up the topic, or took it up again.
+  absl::StatusOr<RecordSets> FindLackingInBackup(size_t last) {
+    SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(last));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, request_.At(first));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(last));
+    return RecordsSince(*lacking, *oldest);
+  }
+
+  // The backup has left out the topic after moment `last`, and has taken it up again. Returns true after a remark.
+  absl::StatusOr<bool> RemarkOnPause(size_t last) {
+    SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(span_.moment));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const resumed, request_.At(first));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets lacking, FindLackingInBackup(last));
+    const int64_t count = CountOffsetsOf(RecordsBefore(lacking, *resumed));
+    if (count > 0)
+      Say("topic ", topic_, " also lacks up to ", Counted(count, "record", "records"),
+          " from before the backup left it out; to append them too, give ", request_.AtFlagOf(last),
+          " --from-offset 0");
+    return count > 0;
   }
 
   absl::Status RemarkOnEarlierLife() {
     for (std::optional<size_t> last = span_.moment;;) {
       SLIP_ASSIGN_OR_RETURN(last, request_.FindEarlierLife(*last));
       if (!last) return absl::OkStatus();
+      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const earlier, request_.At(*last));
+      if (!earlier->described.id.IsZero() && earlier->described.id == then_.described.id) {
+        SLIP_ASSIGN_OR_RETURN(const bool has_remarked, RemarkOnPause(*last));
+        if (has_remarked) return absl::OkStatus();
+        continue;
+      }
       SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastMomentWithSome(*last));
       if (!since) continue;
       const bool needs_range = since != last || !request_.HasIdsOfTarget(then_) || earlier_.has_unknown_restore;
