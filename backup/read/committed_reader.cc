@@ -1,5 +1,7 @@
 #include "backup/read/committed_reader.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -161,7 +163,10 @@ absl::Status CommittedReader::FindOutcomes(const PlannedRange& range, Partition&
     while (!outcomes.KnowsAllBelow(range.end)) {
       SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, alone.Next());
       if (!read) break;
-      SLIP_RETURN_IF_ERROR(TakeOutcomes(*read, partition));
+      const absl::Status taken = TakeOutcomes(*read, partition);
+      if (!taken.ok())
+        return Annotate(taken, absl::StrCat("the outcome of a transaction may lie in offsets ", read->range.from.value,
+                                            " to ", read->range.end.value - 1));
     }
   }
   return absl::OkStatus();

@@ -1,6 +1,7 @@
 """Which records `restore --append` chooses, after several accidents and earlier writes."""
 
 import itertools
+import random
 import re
 import shlex
 import shutil
@@ -10,7 +11,7 @@ from test_append import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, AppendTestCase, ol
 from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 
 # isort: split
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 
 DELETE = "delete"
 RESTORE_NOTES_GROUP = "slipstream-mirror-restores"
@@ -117,6 +118,149 @@ class ChoiceTest(AppendTestCase):
                 for _ in range(2):
                     self.append(*rename, "--from-offset", 0)
                     self.assertEqual(self.values(topic=f"copy{number}"), list("352468"))
+
+
+class PlanTest(AppendTestCase):
+    def test_the_plan_names_the_moments_that_have_the_records(self):
+        self.write(range(20))
+        self.back_up()
+        self.write(range(20, 30))
+        self.back_up()
+        self.create_again()
+        self.assertIn("30 records of the topic as it was at", self.append("--dry-run").stdout)
+        plan = self.append("--dry-run", "--from-offset", 0).stdout
+        newest = re.search(r"^moment (.*): 1 topic", plan, re.MULTILINE)[1]
+        self.assertRegex(plan, f"30 records that the topic had between .* and {re.escape(newest)}")
+
+    def back_up_without_orders(self):
+        self.cluster.create("other", 1)
+        self.back_up("--topic", "other")
+
+    def test_a_topic_that_was_left_out_is_no_earlier_topic(self):
+        self.write(range(40))
+        self.back_up()
+        self.cluster.delete_records("orders", 0, 10)
+        self.back_up_without_orders()
+        self.back_up()
+        self.create_again()
+        remarks = self.append().stderr
+        self.assertNotIn("earlier topic", remarks)
+        self.assertIn("10 records from before the backup left it out", remarks)
+        self.append(*shlex.split(ADVICE.search(remarks)[1]))
+        self.assertEqual(self.values(), ["new", *old([*range(10, 40), *range(10)])])
+
+    def test_no_advice_leads_to_records_that_the_backup_lacks(self):
+        self.write(range(20))
+        self.back_up()
+        self.back_up_without_orders()
+        self.write(range(20, 30))
+        self.cluster.delete_records("orders", 0, 25)
+        self.back_up()
+        remarks = self.append().stderr
+        self.assertIn("has also deleted 5 later offsets", remarks)
+        self.assertNotRegex(remarks, ADVICE)
+
+
+class NoteSizeTest(AppendTestCase):
+    def open_transactions(self, producers):
+        """Backs up a log with one record outside of transactions, and one of each producer. Returns the log."""
+        now = int(time.time() * 1000)
+        log = [batch_of_one(0, b"0", time_ms=now)]
+        log += [batch_of_one(offset, str(offset).encode(), b"", TRANSACTIONAL, now, producer) for offset, producer in enumerate(producers, 1)]
+        self.cluster = self.lead_with_log(self.cluster, log)
+        self.back_up()
+        return log
+
+    def test_many_open_transactions_fit_and_come_back_later(self):
+        producers = random.Random(1).sample(range(100_000), 200)
+        log = self.open_transactions(producers)
+        self.cluster.create("appended", 2)
+        self.append("--rename", "orders=appended", "--from-offset", 0)
+        self.restore("--rename", "orders=restored")
+        self.assertEqual([self.values(topic=topic) for topic in ("appended", "restored")], [["0"]] * 2)
+        now = int(time.time() * 1000)
+        log += [end_of_transaction(offset, COMMIT, now, producer) for offset, producer in enumerate(producers, len(log))]
+        self.cluster = self.lead_with_log(self.cluster, log)
+        self.back_up()
+        for topic in ("appended", "restored") * 2:
+            self.append("--rename", f"orders={topic}", "--from-offset", 0)
+            self.assertEqual(self.values(topic=topic), [str(number) for number in range(201)])
+
+    def test_many_separate_ranges_fit(self):
+        self.lose_topic(count=160)
+        for first in range(0, 160, 2):
+            self.append("--from-offset", first, "--to-offset", first + 1)
+        self.append()
+        self.assertEqual(self.values(), ["new", *old([*range(0, 160, 2), *range(1, 160, 2)])])
+
+    def test_the_plan_refuses_a_note_that_is_too_large(self):
+        self.open_transactions(random.Random(1).sample(range(1 << 62), 330))
+        self.create_again()
+        for flags in (("--dry-run",), ()):
+            self.assertRegex(self.append(*flags, expected=EXIT_CANNOT_START).stderr, "too many open transactions .* --topic-prefix")
+        self.assertEqual((self.values(), self.cluster.groups()), (["new"], []))
+        self.restore("--topic-prefix", "copy.")
+        self.append("--to-offset", 100)
+        self.assertEqual((self.values(), self.values(topic="copy.orders")), (["new", "0"], ["0"]))
+
+
+class LaterDamageTest(AppendTestCase):
+    def object_with(self, content):
+        [path] = [path for path in (self.backup / "data").rglob("*") if path.is_file() and content in path.read_bytes()]
+        return path
+
+    def check_first_ten_come_back(self):
+        for number, flags in enumerate(((), ("--accept-gaps",))):
+            self.cluster.create(f"appended{number}", 2)
+            for topic, append in ((f"appended{number}", ("--append",)), (f"restored{number}", ())) * 2:
+                self.assertEqual(self.restore("--rename", f"orders={topic}", "--to-offset", 10, *append, *flags).complaints, [])
+                self.assertEqual(self.values(topic=topic), old(range(10)))
+
+    def back_up_in_three_objects(self):
+        for first in (0, 10, 20):
+            self.write(range(first, first + 10))
+            self.back_up()
+
+    def test_a_missing_later_object_stops_nothing(self):
+        self.back_up_in_three_objects()
+        self.object_with(b"old 15").unlink()
+        self.check_first_ten_come_back()
+        self.restore("--topic-prefix", "copy.", "--to-offset", 11, expected=EXIT_DIVERGENCE)
+        self.cluster.delete_records("orders", 0, 10)
+        self.assertEqual(self.append().complaints, [])
+        self.assertEqual(self.values(), old([*range(10, 30), *range(10)]))
+
+    def test_a_changed_later_object_stops_nothing(self):
+        self.back_up_in_three_objects()
+        path = self.object_with(b"old 15")
+        path.write_bytes(path.read_bytes().replace(b"old 15", b"old 1#"))
+        self.check_first_ten_come_back()
+
+    def test_a_later_gap_stops_nothing(self):
+        self.write(range(10))
+        self.back_up()
+        self.write(range(10, 30))
+        self.cluster.delete_records("orders", 0, 20)
+        self.back_up("--accept-gaps")
+        self.assertEqual(self.append("--to-offset", 10).complaints, [])
+        self.assertEqual(self.values(), old([*range(20, 30), *range(10)]))
+
+    def test_a_lost_outcome_of_a_transaction_is_named(self):
+        now = int(time.time() * 1000)
+        log = []
+        for batches in ([batch_of_one(0, b"plain", time_ms=now), batch_of_one(1, b"open", b"", TRANSACTIONAL, now)],
+                        [batch_of_one(2, b"second", time_ms=now), end_of_transaction(3, COMMIT, now)], [batch_of_one(4, b"third", time_ms=now)]):
+            log += batches
+            self.cluster = self.lead_with_log(self.cluster, log)
+            self.back_up()
+        self.object_with(b"third").unlink()
+        self.restore("--topic-prefix", "whole.", "--to-offset", 2)
+        self.assertEqual(self.values(topic="whole.orders"), ["plain", "open"])
+        self.object_with(b"second").unlink()
+        self.create_again()
+        self.assertRegex(self.append("--to-offset", 2, expected=EXIT_DIVERGENCE).stderr, "the outcome of a transaction .* lost offsets from 2 on")
+        self.append("--to-offset", 1)
+        self.assertEqual(self.values(), ["new", "plain"])
 
 
 class CopiesTest(AppendTestCase):

@@ -4,11 +4,15 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <vector>
 
+#include "backup/read/range_reader.h"
 #include "backup/topic_history.h"
 #include "fetcher/client/topic_filter.h"
 #include "fetcher/follow/notice_joiner.h"
+#include "log/record_batch.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
 #include "tool/backup/backup_damage.h"
@@ -153,8 +157,8 @@ absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
 }
 
 // With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other topics.
-absl::Status CheckListing(const OpenedBackup& backup, const RestorePlan& plan, const RestoreFlags& flags) {
-  const absl::Status listed = CheckObjects(*backup.store, plan.objects, /*may_be_larger=*/true);
+absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup, const RestorePlan& plan,
+                          const RestoreFlags& flags) {
   if (!absl::IsDataLoss(listed)) return WithBackupExitCode(listed, ExitCode::kCannotStart);
   const bool has_other_topics = !flags.target.empty() && plan.source.topics.size() > 1;
   if (flags.accepts_gaps || ((flags.check || has_other_topics) && !flags.dry_run)) {
@@ -193,9 +197,123 @@ absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const R
       "at ", FormatMomentTime(whole.summary.time), ", the chosen topics have no records for ", RangeFlagsOf(flags))));
 }
 
+// What the chosen records of a partition need of the backup. Takes its stored ranges in their order.
+struct NeededRanges {
+  Offset chosen_end;
+  Offset reached;
+  std::set<int64_t> open = {};  // the producers of chosen records whose transactions have not ended
+  bool has_transactions = false, has_damage = false;  // among the chosen records
+  bool lacks_outcome = false;                         // a transaction is open at a hole after them
+
+  bool is_decided() const { return lacks_outcome || (reached >= chosen_end && open.empty()); }
+
+  void Take(const RangeReader::Read& read) {
+    if (read.range.from >= chosen_end) {
+      lacks_outcome = !open.empty() && (!read.damage.ok() || read.range.from > std::max(reached, chosen_end));
+      reached = std::max(reached, chosen_end);
+      if (is_decided()) return;
+    }
+    has_damage |= !read.damage.ok();
+    for (BatchWalker walker(read.bytes); walker.Next() && walker.batch().base_offset() < read.range.end;) {
+      const RecordBatchView batch = walker.batch();
+      if (!batch.is_transactional() || batch.next_offset() <= read.range.from) continue;
+      if (batch.is_control()) {
+        open.erase(batch.producer_id());
+      } else if (batch.base_offset() < chosen_end) {
+        open.insert(batch.producer_id());
+        has_transactions = true;
+      }
+    }
+    reached = read.range.end;
+  }
+
+  // Ends the mark after the chosen records and their markers. An open transaction needs all of it.
+  void Shorten(PartitionMark& mark) const {
+    if (!open.empty()) return;
+    const Offset end = std::clamp(std::max(reached, chosen_end), mark.start, mark.end);
+    mark.end = end;
+    std::erase_if(mark.gaps, [end](const OffsetRange& gap) { return gap.from >= end; });
+    for (OffsetRange& gap : mark.gaps) gap.to = std::min(gap.to, end);
+  }
+};
+using NeedsOfRanges = std::map<TopicPartition, NeededRanges>;
+
+// Downloads the chosen records, and the later ones until their transactions have ended.
+absl::StatusOr<NeedsOfRanges> FindNeededRanges(ObjectStore& store, const RestorePlan& plan,
+                                               const PartitionRanges& ranges) {
+  NeedsOfRanges needs;
+  std::vector<RangeList::Cursor> cursors;
+  for (const auto& [name, range] : ranges) {
+    const PlannedPartition& partition = plan.partitions.at(name);
+    needs.emplace(name, NeededRanges{range.to, partition.mark.start});
+    cursors.push_back(partition.ranges.From(size_t{0}));
+  }
+  RangeReader reader(store, plan, std::move(cursors));
+  for (;;) {
+    SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, reader.Next());
+    if (!read) break;
+    NeededRanges& needed = needs.at(*read->range.partition);
+    if (!needed.is_decided()) needed.Take(*read);
+    if (needed.is_decided()) reader.LeaveOut(read->range);
+  }
+  for (auto& [name, needed] : needs)  // a gap at the end has no range after it
+    needed.lacks_outcome |=
+        !needed.open.empty() && std::max(needed.reached, needed.chosen_end) < plan.partitions.at(name).mark.end;
+  return needs;
+}
+
+// An append sets no group, and needs the transaction coordinators only for records of transactions.
+absl::StatusOr<RestorePlan> PlanNeededRanges(const OpenedBackup& backup, const RestorePlan& whole,
+                                             const NeedsOfRanges& needs, bool appends) {
+  const bool has_transactions =
+      std::ranges::any_of(needs, [](const auto& each) { return each.second.has_transactions; });
+  SLIP_ASSIGN_OR_RETURN(Moment moment, ReadMoment(backup.catalog, whole.summary));
+  moment.marks.clear();
+  for (const auto& [name, partition] : whole.partitions) {
+    if (appends && (name.topic == kOffsetsTopic || (name.topic == kTransactionsTopic && !has_transactions))) continue;
+    PartitionMark& mark = moment.marks[name] = partition.mark;
+    if (needs.contains(name)) needs.at(name).Shorten(mark);
+  }
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRestore(backup.catalog, std::move(moment), AnyPartition));
+  for (auto& [name, partition] : plan.partitions) partition.lacks_ranges = whole.partitions.at(name).lacks_ranges;
+  return plan;
+}
+
+bool HasGapOutside(const RestorePlan& plan, const PartitionRanges& ranges) {
+  for (const auto& [name, partition] : plan.partitions)
+    for (const OffsetRange& gap : partition.mark.gaps)
+      if (!ranges.contains(name) || gap.to > ranges.at(name).to) return true;
+  return false;
+}
+
+// The plan of a range has all later records too, since they may end its transactions. This leaves out those that do
+// not, so that their loss stops nothing. It costs a download, so it is only for a backup that may lack something.
+// `listed`: the result of CheckObjects, before and after.
+absl::Status NarrowPlan(const OpenedBackup& backup, const PartitionRanges& ranges, bool appends, RestorePlan& plan,
+                        absl::Status& listed) {
+  SLIP_ASSIGN_OR_RETURN(const NeedsOfRanges needs, FindNeededRanges(*backup.store, plan, ranges));
+  SLIP_ASSIGN_OR_RETURN(plan, PlanNeededRanges(backup, plan, needs, appends));
+  if (!listed.ok()) listed = CheckObjects(*backup.store, plan.objects, /*may_be_larger=*/true);
+  bool is_explained = false;
+  for (const auto& [name, needed] : needs) {
+    is_explained |= needed.has_damage || needed.lacks_outcome;
+    if (needed.lacks_outcome)
+      PrintTrouble(absl::StrCat(name.ToString(), ": the outcome of a transaction with chosen records may lie in the ",
+                                "lost offsets from ", needed.reached.value, " on"));
+  }
+  if (absl::IsDataLoss(listed) && !is_explained)
+    PrintTrouble(absl::StrCat("the chosen records are whole, but the lost objects may have ",
+                              appends ? "" : "the offsets of their groups, or ", "the outcomes of their transactions"));
+  return absl::OkStatus();
+}
+
 // Prints the plan and its flaws, and refuses those that the flags do not accept.
 absl::StatusOr<PlannedRestore> AnnouncePlan(RestorePlan plan, PartitionRanges ranges, const OpenedBackup& backup,
                                             const RestoreFlags& flags, bool resumes) {
+  absl::Status listed = CheckObjects(*backup.store, plan.objects, /*may_be_larger=*/true);
+  if (!ranges.empty() && (absl::IsDataLoss(listed) || flags.accepts_gaps || HasGapOutside(plan, ranges)))
+    SLIP_RETURN_IF_ERROR(
+        WithBackupExitCode(NarrowPlan(backup, ranges, flags.appends, plan, listed), ExitCode::kCannotStart));
   RestoreCosts costs = EstimateCosts(plan);
   for (const auto& [name, range] : ranges) {
     for (auto each = plan.partitions.at(name).ranges.From(range.to); !each.at_end(); each.Advance()) {
@@ -208,7 +326,7 @@ absl::StatusOr<PlannedRestore> AnnouncePlan(RestorePlan plan, PartitionRanges ra
   PrintPlan(restore, backup, flags, resumes);
   if (!resumes) WarnIfFarBefore(restore.plan, backup, flags.at);
   if (WarnOfFlaws(restore.plan) && !flags.accepts_gaps) return RefuseGaps(restore.plan, backup.history);
-  SLIP_RETURN_IF_ERROR(CheckListing(backup, restore.plan, flags));
+  SLIP_RETURN_IF_ERROR(CheckListing(listed, backup, restore.plan, flags));
   if (flags.accepts_gaps || flags.check)
     restore.plan.on_damage = [lost = restore.lost](const PlannedRange& range, const absl::Status& why) {
       lost->Report(range, why);
