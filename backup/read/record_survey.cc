@@ -145,6 +145,8 @@ absl::StatusOr<RecordSurveys> SurveyRecords(ObjectStore& store, const RestorePla
       return each.is_at_end || each.next >= sets.at(each.partition).bounds().to;
     });
   }
+  for (auto& [name, survey] : surveys)  // messages name the first one
+    std::ranges::sort(survey.unended, {}, [](const UnendedTransaction& each) { return each.offsets.from.value; });
   return surveys;
 }
 

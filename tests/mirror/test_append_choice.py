@@ -175,7 +175,7 @@ class NoteSizeTest(AppendTestCase):
         producers = random.Random(1).sample(range(100_000), 200)
         log = self.open_transactions(producers)
         self.cluster.create("appended", 2)
-        self.append("--rename", "orders=appended", "--from-offset", 0)
+        self.assertIn("from offset 1 on is left out", self.append("--rename", "orders=appended", "--from-offset", 0, "--at", self.back_up()).stderr)
         self.restore("--rename", "orders=restored")
         self.assertEqual([self.values(topic=topic) for topic in ("appended", "restored")], [["0"]] * 2)
         now = int(time.time() * 1000)
