@@ -108,8 +108,8 @@ class Replicas final : public ReplicasOptions {
   Status FindEpochEnd(const Partition& partition, int32_t epoch, int32_t leader_epoch, EpochEnd& end) const;
 
   // Gives a topic settings of its own, by Kafka's names: {"retention.ms", "3600000"}. They replace those of the last
-  // call, and are not stored: call it after Open, before Become. A topic with another id does not get settings from
-  // before the Remove of the earlier one; after Delete it does. kInvalidArgument: nothing has changed.
+  // call, and are not stored: call it after Open, before Become. Call it for each new topic, also with no settings: it
+  // may otherwise get those of an earlier topic with its name. kInvalidArgument: nothing has changed.
   Status Configure(const std::string& topic, const std::map<std::string, std::string>& properties);
   // Deletes the records below `offset`, on the leader; -1: below the high watermark. The followers delete them with
   // their next fetches.
