@@ -7,6 +7,22 @@
 #include <utility>
 
 namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kPauseAfterRefusal{1};
+
+// Pauses the followers that the controller has not taken into `isr`: they may be about to stop. A paused follower has
+// no log end offset, so it is not proposed and the high watermark does not wait for it. Its `fetched_at` is the end of
+// the pause, and only a fetch from then on counts.
+void PauseRefused(const IsrChange& proposed, const std::vector<BrokerId>& isr, auto& followers) {
+  for (auto& [replica, follower] : followers) {
+    if (!absl::c_linear_search(proposed.isr, replica) || absl::c_linear_search(isr, replica)) continue;
+    follower.log_end = Offset{-1};
+    follower.fetched_at += kPauseAfterRefusal;
+  }
+}
+
+}  // namespace
 
 bool InSyncReplicas::CountsAsInSync(BrokerId broker) const {
   return absl::c_linear_search(set_.isr, broker) || (proposed_ && absl::c_linear_search(proposed_->isr, broker));
@@ -14,6 +30,7 @@ bool InSyncReplicas::CountsAsInSync(BrokerId broker) const {
 
 void InSyncReplicas::Lead(ReplicaSet set, Offset log_end, bool new_epoch, TimePoint now) {
   const std::vector<BrokerId> last_isr = std::exchange(set_, std::move(set)).isr;
+  if (proposed_) PauseRefused(*proposed_, set_.isr, followers_);  // a controller may refuse by a newer state
   proposed_.reset();
   if (new_epoch) epoch_start_ = log_end;
   std::map<BrokerId, Follower> before = std::exchange(followers_, {});
@@ -38,6 +55,8 @@ bool InSyncReplicas::OnFetch(BrokerId replica, Offset offset, Offset log_end, Ti
   const auto found = followers_.find(replica);
   if (found == followers_.end()) return false;
   Follower& follower = found->second;
+  const bool is_paused = follower.log_end < Offset{0} && now < follower.fetched_at && !IsInSync(replica);
+  if (is_paused) return true;
   if (offset >= log_end)
     follower.caught_up_at = std::max(follower.caught_up_at, now);
   else if (offset >= follower.leader_end_at_fetch)
@@ -61,7 +80,10 @@ bool InSyncReplicas::OnLogStart(BrokerId replica, Offset log_start) {
 }
 
 void InSyncReplicas::OnRestarted(BrokerId replica) {
-  if (const auto found = followers_.find(replica); found != followers_.end()) found->second.log_end = Offset{-1};
+  const auto found = followers_.find(replica);
+  if (found == followers_.end()) return;
+  found->second.log_end = Offset{-1};
+  found->second.fetched_at = {};  // ends a pause: the controller has refused another process
 }
 
 Offset InSyncReplicas::LowWatermark(Offset log_start, const std::function<bool(BrokerId)>& is_alive) const {
@@ -146,6 +168,7 @@ std::optional<IsrChange> InSyncReplicas::Shrink(Offset log_end, TimePoint now) {
 }
 
 void InSyncReplicas::OnDecided(const std::optional<ReplicaSet>& set) {
+  if (proposed_ && !set) PauseRefused(*proposed_, set_.isr, followers_);
   proposed_.reset();
   if (set && set->partition_epoch >= set_.partition_epoch) {
     set_.isr = set->isr;

@@ -156,6 +156,41 @@ TEST_F(InSyncReplicasTest, ARefusedChangeLeavesTheIsrAsItWas) {
   ASSERT_TRUE(replicas_.Expand(k3, Offset{100}, end_));
   replicas_.OnDecided(std::nullopt);
   EXPECT_THAT(replicas_.set().isr, ElementsAre(k1, k2));
+  Fetch(k3, 100);
+  EXPECT_FALSE(replicas_.Expand(k3, Offset{100}, end_)) << "only after a pause";
+  now_ += seconds(1);
+  Fetch(k3, 100);
+  EXPECT_TRUE(replicas_.Expand(k3, Offset{100}, end_));
+}
+
+// The controller refuses with an error, or with a newer state that has the old ISR.
+TEST_F(InSyncReplicasTest, TheHighWatermarkDoesNotWaitForARefusedFollower) {
+  for (const bool by_state : {false, true}) {
+    SCOPED_TRACE(by_state);
+    end_ = Offset{100};
+    replicas_.Lead({{k1, k3}, {k1}, 5}, end_, /*new_epoch=*/true, now_);
+    Fetch(k3, 100);
+    ASSERT_TRUE(replicas_.Expand(k3, Offset{100}, end_));
+    end_ = Offset{110};
+    EXPECT_EQ(HighWatermark(100), 100) << "the controller may still accept it";
+    if (by_state) replicas_.Lead({{k1, k3}, {k1}, 6}, end_, /*new_epoch=*/false, now_);
+    if (!by_state) replicas_.OnDecided(std::nullopt);
+    EXPECT_EQ(HighWatermark(100), 110);
+    Fetch(k3, 105);
+    EXPECT_FALSE(replicas_.Expand(k3, Offset{100}, end_));
+    now_ += seconds(1);
+    EXPECT_EQ(HighWatermark(100), 110) << "it has stopped during the pause";
+    Fetch(k3, 105);
+    EXPECT_EQ(HighWatermark(100), 105) << "it is back, and about to join";
+  }
+}
+
+TEST_F(InSyncReplicasTest, ARestartEndsThePauseOfARefusedFollower) {
+  Fetch(k3, 100);
+  ASSERT_TRUE(replicas_.Expand(k3, Offset{100}, end_));
+  replicas_.OnDecided(std::nullopt);
+  replicas_.OnRestarted(k3);
+  Fetch(k3, 100);
   EXPECT_TRUE(replicas_.Expand(k3, Offset{100}, end_));
 }
 
