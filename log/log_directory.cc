@@ -78,9 +78,12 @@ absl::StatusOr<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileIo& io, con
     const auto log = directory->logs_.find(entry.first);
     return log != directory->logs_.end() && log->second->log_end_offset() < entry.second;
   };
-  if (directory->previous_broker_epoch_ >= 0 && (std::erase_if(directory->high_watermarks_, is_missing) > 0 ||
-                                                 std::ranges::any_of(directory->recovery_points_, is_shorter)))
+  const bool lacks_a_log = std::erase_if(directory->high_watermarks_, is_missing) > 0;
+  if (lacks_a_log || std::ranges::any_of(directory->recovery_points_, is_shorter))
     directory->previous_broker_epoch_ = -1;
+  if (lacks_a_log)  // WriteCheckpoints writes the file only if an offset of another log has changed
+    SLIP_RETURN_IF_ERROR(
+        WriteOffsetCheckpoint(directory->io_, config.log_dir / kHighWatermarkCheckpoint, directory->high_watermarks_));
   // Recovery may have found less than the checkpoints promise. They must be corrected before anything is appended.
   SLIP_RETURN_IF_ERROR(directory->WriteCheckpoints(directory->OffsetsOfAll()));
   return directory;

@@ -74,6 +74,25 @@ TEST_F(LogDirectoryTest, Log56_ACleanStopKeepsTheBrokerEpoch) {
   EXPECT_EQ(directory_->previous_broker_epoch(), -1);
 }
 
+TEST_F(LogDirectoryTest, Log56_AMissingLogMakesOnlyOneStartUnclean) {
+  const auto stop = [this](int64_t epoch) {
+    directory_->SetBrokerEpoch(epoch);
+    ASSERT_TRUE(directory_->Close().ok());
+  };
+  Open();
+  for (const int32_t index : {0, 1, 2}) ASSERT_TRUE(directory_->GetOrCreate({"orders", index}, kTopicId).ok());
+  for (const int32_t index : {0, 1, 2}) {  // the last one leaves the log dir empty
+    SCOPED_TRACE(index);
+    stop(index == 1 ? -1 : 42);  // a start that is unclean anyway counts too
+    std::filesystem::remove_all(config_.log_dir / TopicPartition{"orders", index}.ToString());
+    Open();
+    EXPECT_EQ(directory_->previous_broker_epoch(), -1);
+    stop(43);
+    Open();
+    EXPECT_EQ(directory_->previous_broker_epoch(), 43);
+  }
+}
+
 TEST_F(LogDirectoryTest, Log55_OtherClusterOrNodeIsRefused) {
   config_.cluster_id = "cluster-1";
   Open();
