@@ -32,8 +32,11 @@ class Cluster {
       if (auto status = Replicas::Open(options, brokers_[id]); !status.ok()) return status;
       addresses[id] = brokers_[id]->address();
     }
-    for (const auto& [id, broker] : brokers_)
+    for (const auto& [id, broker] : brokers_) {
       if (auto status = broker->SetBrokers(addresses); !status.ok()) return status;
+      // For every new topic, also without settings: it replaces those of a deleted topic with this name.
+      if (auto status = broker->Configure(kOrders.topic, {}); !status.ok()) return status;
+    }
     const std::lock_guard guard(mutex_);
     state_ = {.partition = kOrders, .topic_id = {1}, .replicas = {1, 2, 3}, .isr = {1, 2, 3}, .leader = 1};
     return TellBrokers();

@@ -174,6 +174,7 @@ func (r *Replicas) Remove(state State) error {
 }
 
 // Configure replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.
+// Call it for every new topic, also without settings, or it may get those of a deleted topic with its name.
 func (r *Replicas) Configure(topic, properties string) error {
 	if err := checkTexts(topic, properties); err != nil {
 		return err

@@ -37,6 +37,7 @@ impl Cluster {
             for (&id, other) in alive.iter().zip(&brokers) {
                 broker.set_broker(id, other.address())?;
             }
+            broker.configure("orders", "")?; // for every new topic, also without settings
         }
         let state =
             controller::create(Partition::new("orders", 0)?, [1; 16], &alive, &alive)?.ok_or("no broker is alive")?;

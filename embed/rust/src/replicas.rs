@@ -155,6 +155,7 @@ impl Replicas {
     }
 
     /// Replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.
+    /// Call it for every new topic, also without settings, or it may get those of a deleted topic with its name.
     pub fn configure(&self, topic: &str, properties: &str) -> Result<()> {
         let (topic, properties) = (c_text(topic, "topic")?, c_text(properties, "properties")?);
         call!(slipstream_replicas_configure(self.handle, topic.as_ptr(), properties.as_ptr()))

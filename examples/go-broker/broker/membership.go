@@ -38,6 +38,7 @@ func (b *broker) firstHeartbeat(id int32, clientAddress string) cluster.Heartbea
 func (b *broker) takePart(running context.Context, beat cluster.Heartbeat) {
 	id := beat.ID
 	var applied int64 // the version of the view
+	configured := map[string]bool{}
 	for ; !beat.Stopping; time.Sleep(heartbeatInterval) {
 		beat.Stopping = running.Err() != nil
 		var view cluster.View
@@ -48,7 +49,7 @@ func (b *broker) takePart(running context.Context, beat cluster.Heartbeat) {
 			}
 			beat.Epoch = view.Brokers[id].Epoch
 			if view.Version != applied {
-				err = b.apply(id, &view)
+				err = b.apply(id, &view, configured)
 			}
 			if err == nil {
 				applied = view.Version
@@ -63,11 +64,18 @@ func (b *broker) takePart(running context.Context, beat cluster.Heartbeat) {
 }
 
 // apply makes this broker the leader or a follower of each of its partitions.
-func (b *broker) apply(id int32, view *cluster.View) error {
+func (b *broker) apply(id int32, view *cluster.View, configured map[string]bool) error {
 	err := b.replicas.SetOwnEpoch(view.Brokers[id].Epoch)
 	for other, broker := range view.Brokers {
 		if other != id {
 			err = errors.Join(err, b.replicas.SetBroker(other, broker.ReplicationAddress, broker.Epoch))
+		}
+	}
+	// Every new topic needs Configure, also without settings. A broker that deletes topics must remember ids, not names.
+	for topic := range view.Topics {
+		if err == nil && !configured[topic] {
+			err = b.replicas.Configure(topic, "")
+			configured[topic] = err == nil
 		}
 	}
 	if err != nil {
