@@ -26,6 +26,14 @@ absl::Status SyncLinkLogDirs(LogManager& logs) {
   return absl::OkStatus();
 }
 
+// Returns a partition of any topic that no reassignment takes from `self` yet.
+std::optional<TopicPartition> FindKeptPartition(const ClusterImage& image, BrokerId self) {
+  for (const auto& [id, topic] : image.topics())
+    for (const auto& [number, partition] : topic.partitions)
+      if (!IsLeavingPartition(self, topic, partition)) return partition.partition;
+  return std::nullopt;
+}
+
 }  // namespace
 
 CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell tell)
@@ -201,8 +209,8 @@ std::optional<TopicPartition> CutOver::FirstNotLeft() const {
 asio::awaitable<absl::Status> CutOver::End() {
   if (chosen_.all) {  // the link also leaves the topics of others, but the cut-over does not depend on that
     const std::function<std::optional<TopicPartition>()> first_moving = [this]() -> std::optional<TopicPartition> {
-      if (parts_.linked.wanted_replicas().empty()) return std::nullopt;
-      return parts_.linked.wanted_replicas().begin()->first;
+      if (!parts_.linked.wanted_replicas().empty()) return parts_.linked.wanted_replicas().begin()->first;
+      return FindKeptPartition(parts_.member.image(), parts_.self);
     };
     const absl::Status left = co_await WaitForAll(first_moving, "it is no copy, and still lacks its final replicas");
     if (absl::IsCancelled(left)) co_return left;

@@ -242,6 +242,7 @@ class Simulation {
   // The user may have missed the end of a promote, and runs it again.
   asio::awaitable<void> CheckSaysSo(Promise& promise) {
     lines_.clear();
+    promise.heard_of.clear();  // the promote that handed over has named those that the target lacks
     absl::Status result = co_await Promote(promise, /*dry_run=*/false);
     if (!result.ok() && !faults_->link().takes_commands()) result = co_await Promote(promise, /*dry_run=*/false);
     const bool says_so = std::ranges::any_of(lines_, [](const std::string& line) {
