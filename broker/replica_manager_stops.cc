@@ -10,8 +10,9 @@ namespace slipstream {
 namespace {
 
 std::string ExplainTwoTopicIds(const Uuid& own, const Uuid& other) {
-  return absl::StrCat("its topic has id ", own.ToString(), " on this broker, and a state names id ", other.ToString(),
-                      "; pass the last state of the one that was deleted to Remove, or call Delete if it is the first");
+  return absl::StrCat(
+      "its topic has id ", own.ToString(), " on this broker, and a state names id ", other.ToString(),
+      "; pass the deleted topic's last state to Remove, or call Delete if the log here is of that topic");
 }
 
 }  // namespace
@@ -27,7 +28,7 @@ void ReplicaManager::RecallFences() {
   }
 }
 
-// Without it the log takes the id of its first state, which may be of a later topic.
+// Gives a log that has lost its topic id that of its last state. Its next state may be of a later topic.
 void ReplicaManager::RestoreTopicId(PartitionLog& log) {
   const Uuid id = log.topic_id() ? Uuid{} : config_.fences->FindSoleId(log.partition());
   if (!id.IsZero() && log.AssignTopicId(id).ok())
@@ -53,10 +54,15 @@ const ReplicaFence* ReplicaManager::FenceOf(const TopicPartition& partition, con
 
 Uuid ReplicaManager::OtherTopicId(const AssignedPartition& state) const {
   if (!config_.takes_all_states) return {};
-  Uuid id = TopicIdOf(state.partition);
-  if ((id.IsZero() || id == state.topic_id) && state.HasReplica(config_.broker))
-    id = config_.fences->IdInUse(state.partition.topic);
-  return id == state.topic_id ? Uuid{} : id;
+  const auto is_other = [&state](const Uuid& id) { return !id.IsZero() && id != state.topic_id; };
+  if (const Uuid own = TopicIdOf(state.partition); is_other(own)) return own;
+  if (!state.HasReplica(config_.broker)) return {};
+  if (const HostedTopic* const led = catalog_.Find(state.partition.topic); led != nullptr && is_other(led->id))
+    return led->id;
+  const Uuid in_use = config_.fences->IdInUse(state.partition.topic);
+  // A host may replace the followers of a deleted topic one after the other.
+  const ReplicaFence* const fence = FenceOf(state.partition, in_use);
+  return is_other(in_use) && (fence == nullptr || !fence->is_topic_deleted) ? in_use : Uuid{};
 }
 
 bool ReplicaManager::IsFencedOut(const AssignedPartition& state) const {

@@ -26,7 +26,7 @@ constexpr std::chrono::seconds kStopsWithin{10};  // after an exception
 // In each log dir of a broker that has or had several: the directory.id of all, one a line. Kafka ignores the file.
 constexpr char kLogDirIdsFile[] = "slipstream-log-dirs";
 
-// The clean-shutdown markers of the other log dirs do not show that.
+// Returns true if the last process had a log dir that this one lacks. The clean-shutdown markers cannot tell.
 bool IsALogDirLeftOut(LogManager& logs) {
   std::set<std::string> present;
   for (const Uuid& id : logs.directory_ids()) present.insert(id.ToString());

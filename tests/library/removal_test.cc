@@ -162,6 +162,18 @@ TEST_F(EmbeddedRemovalTest, AnotherTopicIdFencesAllPartitionsOnAllThreads) {
   EXPECT_THAT(Append(1, BatchOf("b")), Succeeds());
 }
 
+TEST_F(EmbeddedRemovalTest, FollowersOfADeletedTopicMayBeReplacedInAnyOrder) {
+  const auto state_of = [](int32_t index, uint8_t id) {
+    return Replicas::State{{"orders", index}, {id}, {1, 2}, {2}, 2};
+  };
+  Open(1);
+  for (const int32_t index : {0, 1, 2}) ASSERT_THAT(broker(1).Become(state_of(index, 1)), Succeeds());
+  for (const int32_t index : {1, 0, 2}) {
+    EXPECT_THAT(broker(1).Delete({"orders", index}), Succeeds());
+    EXPECT_THAT(broker(1).Become(state_of(index, 2)), Succeeds());
+  }
+}
+
 TEST_F(EmbeddedRemovalTest, ATopicThatMovedAwayIsNotTakenForDeleted) {
   OpenWatched();
   LeadAlone();

@@ -88,7 +88,7 @@ class Job:
         """The source has got more records."""
 
     def count_refills(self):
-        """Returns how many runs have failed for lost records that a later run can only write behind the others."""
+        """Returns how many runs have failed for lost records that a later run can only write after the others."""
         return 0
 
     def original(self):

@@ -79,7 +79,7 @@ slipstream_code slipstream_replicas_remove(slipstream_replicas* replicas, const 
                                            slipstream_error* error);
 
 // Replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.
-// A topic with another id does not get those that were set before slipstream_replicas_remove of the earlier one.
+// Call it for each new topic, after the last slipstream_replicas_remove of an earlier one with its name.
 slipstream_code slipstream_replicas_configure(slipstream_replicas* replicas, const char* topic, const char* properties,
                                               slipstream_error* error);
 // Replaces the replication quotas, in bytes per second; -1: no limit.
