@@ -63,8 +63,8 @@ TEST(CController, ReassignmentRefusesAReplacedProcess) {
   const slipstream_ids wanted = {2, {2, 3}};
   MUST(slipstream_controller_reassign(&state, &wanted, kAlive, 3, nullptr, &error));
   for (const int64_t epoch : {6, 7}) {
-    const slipstream_isr_change change = {sizeof change,         kOrders,        state.leader_epoch,
-                                          state.partition_epoch, {3, {1, 2, 3}}, {1, 1, epoch}};
+    const slipstream_isr_change change = {
+        sizeof change, kOrders, state.leader_epoch, state.partition_epoch, {3, {1, 2, 3}}, {1, 1, epoch}, {}};
     const int64_t epochs[] = {1, 1, 7};
     MUST(slipstream_controller_accept_isr(&state, &change, kAlive, epochs, 3, nullptr, &error));
     EXPECT_EQ(state.isr.count, epoch == 7 ? 3U : 2U);
