@@ -1,5 +1,5 @@
-"""What happens to a backup in ordinary life: elections, gaps, and a second backup. Nothing is lost, mixed or doubled, and each
-trouble is one line. tests/chaos has kills, and a store that fails."""
+"""A backup loses, mixes and duplicates no record when leaders change, the source has a gap, or a second backup starts. It prints
+one line for each trouble. tests/chaos kills backups and makes their store fail."""
 
 import re
 import time
