@@ -72,7 +72,7 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
      "check its brokers and this client's permissions"},
     {Cause::kCopyUnknown, "copy-unknown", Verdict::kUnknown, "the copy did not respond, or refused",
      "check its brokers or disks, and this client's permissions"},
-    {Cause::kNoNote, "no-note", Verdict::kUnknown, "no note says how far the copy is",
+    {Cause::kNoNote, "no-note", Verdict::kUnknown, "no checkpoint says how far the copy is",
      "compare the records with verify --records"},
     {Cause::kMissedTombstones, "missed-tombstones", Verdict::kUnknown,
      "the copy may have missed tombstones, and keep deleted keys",

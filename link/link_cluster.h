@@ -30,7 +30,7 @@ class LinkCluster final : public Cluster {
   const Authorizer* authorizer() const override { return member_.authorizer(); }
   const ClientQuotaTable* quotas() const override { return member_.quotas(); }
   // While the link is a follower, as after its start, a leader may send consumers of its rack here. If they were sent
-  // back, they would go round in a circle.
+  // back, they would enter a replication loop.
   FollowedPartitions* followed() override { return member_.followed(); }
   // librdkafka does not look for the new leader if it gets an error while it learns of it.
   BrokerId NewLeaderOf(const std::string& topic, const Uuid& topic_id, int32_t partition) const override;

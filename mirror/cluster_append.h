@@ -1,5 +1,5 @@
 // Writes ranges of a source that never changes after the records of topics that are in use. It changes no setting and
-// no group. A run that is killed resumes from the notes in the target, and writes no record twice.
+// no group. A run that is killed resumes from the checkpoints in the target, and writes no record twice.
 #pragma once
 
 #include <functional>
@@ -15,10 +15,10 @@ namespace slipstream {
 // Used on one thread.
 class ClusterAppend {
  public:
-  // `notes`: by the target's names. One without a producer is new, and has counted its records. The others outlive
-  // this. REQUIRES: the target has read its appends.
+  // `checkpoints`: by the target's names. One without a producer is new, and has counted its records. The others
+  // outlive this. REQUIRES: the target has read its appends.
   ClusterAppend(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target,
-                const RestoreTarget::Notes& notes, FixedSource& source);
+                const RestoreTarget::Checkpoints& checkpoints, FixedSource& source);
 
   // Reports and counts the partitions that fail, and writes the others.
   // kAlreadyExists: another restore has begun in one of them meanwhile.
@@ -28,7 +28,7 @@ class ClusterAppend {
   ClusterRestoreTotals Totals() const { return TotalsOf(partitions_); }
 
  private:
-  asio::awaitable<absl::Status> StoreFirstNotes(ProducerStamp producer);
+  asio::awaitable<absl::Status> StoreFirstCheckpoints(ProducerStamp producer);
   // Returns the topics as they are now. kAborted: one of them was deleted.
   asio::awaitable<absl::StatusOr<TopicsInUse>> LookAtTopics();
   // Removes the partitions from `unproven` whose records are there.

@@ -41,7 +41,7 @@ ClusterRestore::ClusterRestore(asio::io_context& io, const MirrorConfig& config,
       const TopicPartition from{topic, number}, to{order.topics.at(topic).target, number};
       RestoredPartition& partition = partitions_.try_emplace(from, from, to, source.StartOf(from)).first->second;
       if (order.commits.contains(from)) partition.commits = order.commits.at(from);
-      if (target.notes().contains(to)) partition.note = target.notes().at(to);
+      if (target.checkpoints().contains(to)) partition.checkpoint = target.checkpoints().at(to);
     }
   }
 }
@@ -58,27 +58,28 @@ asio::awaitable<absl::Status> ClusterRestore::CheckTopics() {
     const auto there = target_.metadata().topics.find(topic.target);
     if (there == target_.metadata().topics.end()) continue;
     const auto count = std::ssize(there->second.partitions);
-    bool has_notes = false;
+    bool has_checkpoints = false;
     std::vector<TopicPartition> others;
     for (const auto& [number, leader] : there->second.partitions) {
       const TopicPartition partition{topic.target, number};
-      const auto note = target_.notes().find(partition);
-      const bool is_noted = note != target_.notes().end();
-      const bool is_same = is_noted && note->second.point == order_.point && note->second.source_topic == name;
+      const auto checkpoint = target_.checkpoints().find(partition);
+      const bool is_noted = checkpoint != target_.checkpoints().end();
+      const bool is_same =
+          is_noted && checkpoint->second.point == order_.point && checkpoint->second.source_topic == name;
       if (!partitions_.contains({name, number})) {
         if (!is_same) others.push_back(partition);
       } else if (!is_noted) {
         unnoted.push_back(partition);
       } else if (!is_same) {
         co_return TopicIsInUse(topic.target, "was restored from another moment, backup or topic");
-      } else if (const std::string& flags = note->second.range_flags; flags != order_.range_flags) {
+      } else if (const std::string& flags = checkpoint->second.range_flags; flags != order_.range_flags) {
         co_return TopicIsInUse(topic.target,
                                flags.empty() ? "was restored without a range" : "was restored with " + flags);
       } else {
-        has_notes = true;
+        has_checkpoints = true;
       }
     }
-    if (has_notes) continue;
+    if (has_checkpoints) continue;
     if (count > topic.partitions)
       co_return TopicIsInUse(topic.target, absl::StrCat("has ", count, " partitions instead of ", topic.partitions));
     if (!others.empty()) with_others.emplace_back(&topic, std::move(others));
@@ -171,13 +172,13 @@ asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& o
     const RestoredTopic& topic = order_.topics.at(name.topic);
     if (!configured.contains(&topic)) continue;
     partition.BecomeConfigured();
-    partition.note.limits = topics.LimitsLeftOn(topic);
+    partition.checkpoint.limits = topics.LimitsLeftOn(topic);
     // This run may end before its audit, and the next one must not take further partitions for the work of clients.
     const auto there = target_.metadata().topics.find(topic.target);
-    partition.note.is_short |=
+    partition.checkpoint.is_short |=
         there != target_.metadata().topics.end() && std::ssize(there->second.partitions) > topic.partitions;
   }
-  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedCheckpoints(target_, partitions_));
   const absl::Status acls = co_await topics.CreateAcls(TopicsAt(RestoreStep::kConfigured));
   SLIP_CO_ASSIGN_OR_RETURN(const RestoredGroups groups, co_await RestoreGroups(target_, partitions_));
   groups_ = groups.set;
@@ -190,12 +191,12 @@ asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
   for (const auto& [name, partition] : partitions_)
     if (!partition.is_begun()) fresh.push_back(partition.copy.target);
   if (fresh.empty()) co_return absl::OkStatus();
-  const StoreFirstNotesOf store = [&](ProducerStamp producer) { return StoreFirstNotes(fresh, producer); };
+  const StoreFirstCheckpointsOf store = [&](ProducerStamp producer) { return StoreFirstCheckpoints(fresh, producer); };
   co_return co_await BeginWithClaim(io_, config_.target.client, target_, store);
 }
 
-asio::awaitable<absl::Status> ClusterRestore::StoreFirstNotes(std::vector<TopicPartition> fresh,
-                                                              ProducerStamp producer) {
+asio::awaitable<absl::Status> ClusterRestore::StoreFirstCheckpoints(std::vector<TopicPartition> fresh,
+                                                                    ProducerStamp producer) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<std::string> taken, co_await target_.FindBegunByOther(fresh));
   if (taken)
     co_return absl::AlreadyExistsError(absl::StrCat("another restore has just begun topic ", *taken,
@@ -206,31 +207,31 @@ asio::awaitable<absl::Status> ClusterRestore::StoreFirstNotes(std::vector<TopicP
     const TopicPartition& to = partition.copy.target;
     if (!target_.metadata().LeaderOf(to))
       co_return absl::NotFoundError(absl::StrCat("topic ", to.topic, " was deleted"));
-    partition.note = {.point = order_.point,
-                      .words = order_.words,
-                      .source_topic = name.topic,
-                      .target_topic_id = target_.metadata().topics.at(to.topic).topic_id,
-                      .first = ends.at(to),
-                      .producer = producer,
-                      .epoch_start = ends.at(to),
-                      .next = {partition.start, ends.at(to)}};
-    partition.note.range_flags = order_.range_flags;
-    if (order_.ranges.contains(name)) partition.note.range = order_.ranges.at(name);
-    partition.is_note_stored = false;
+    partition.checkpoint = {.point = order_.point,
+                            .words = order_.words,
+                            .source_topic = name.topic,
+                            .target_topic_id = target_.metadata().topics.at(to.topic).topic_id,
+                            .first = ends.at(to),
+                            .producer = producer,
+                            .epoch_start = ends.at(to),
+                            .next = {partition.start, ends.at(to)}};
+    partition.checkpoint.range_flags = order_.range_flags;
+    if (order_.ranges.contains(name)) partition.checkpoint.range = order_.ranges.at(name);
+    partition.is_checkpoint_stored = false;
   }
-  co_return co_await StoreChangedNotes(target_, partitions_);
+  co_return co_await StoreChangedCheckpoints(target_, partitions_);
 }
 
 asio::awaitable<AuditFacts> ClusterRestore::AskTarget() {
-  AuditFacts facts = ExpectRestored(order_, partitions_, target_.notes());
+  AuditFacts facts = ExpectRestored(order_, partitions_, target_.checkpoints());
   TaskGroup tasks(io_);
   AuditedCluster cluster(tasks, config_.target.client, target_.metadata(), "target", kRestoreAuditPatience);
   co_await cluster.AskAsCopy(facts);
   std::set<std::string> written;  // by an earlier run, at which the target may have refused endless retention
-  for (const auto& [partition, note] : target_.notes())
-    if (note.step != RestoreStep::kWriting) written.insert(partition.topic);
-  for (const auto& [partition, note] : target_.notes())
-    if (note.step == RestoreStep::kWriting) written.erase(partition.topic);
+  for (const auto& [partition, checkpoint] : target_.checkpoints())
+    if (checkpoint.step != RestoreStep::kWriting) written.insert(partition.topic);
+  for (const auto& [partition, checkpoint] : target_.checkpoints())
+    if (checkpoint.step == RestoreStep::kWriting) written.erase(partition.topic);
   for (TopicFacts& topic : facts.topics)
     if (retention_ != RestoredRetention::kEndless || written.contains(topic.copy_name))
       AllowSourceRetention(order_.topics.at(topic.name), /*may_have_expired=*/topic.is_handed_over, topic);
@@ -261,19 +262,19 @@ asio::awaitable<void> ClusterRestore::NoteShortTopics(const AuditReport& report)
         (item.kind == ItemKind::kTopic || item.kind == ItemKind::kPartition))
       short_topics.insert(item.name);
   for (auto& [name, partition] : partitions_) {
-    const auto before = target_.notes().find(partition.copy.target);
-    if (before != target_.notes().end() && before->second.is_handed_over()) continue;
-    const bool is_short = short_topics.contains(name.topic) || (partition.note.is_short && !report.holds());
-    if (std::exchange(partition.note.is_short, is_short) != is_short) partition.is_note_stored = false;
+    const auto before = target_.checkpoints().find(partition.copy.target);
+    if (before != target_.checkpoints().end() && before->second.is_handed_over()) continue;
+    const bool is_short = short_topics.contains(name.topic) || (partition.checkpoint.is_short && !report.holds());
+    if (std::exchange(partition.checkpoint.is_short, is_short) != is_short) partition.is_checkpoint_stored = false;
   }
-  (co_await StoreChangedNotes(target_, partitions_)).IgnoreError();  // the report says more
+  (co_await StoreChangedCheckpoints(target_, partitions_)).IgnoreError();  // the report says more
 }
 
 std::vector<const RestoredTopic*> ClusterRestore::TopicsAt(RestoreStep step) const {
   std::map<std::string, RestoreStep> earliest;
   for (const auto& [name, partition] : partitions_) {
-    RestoreStep& of_topic = earliest.try_emplace(name.topic, partition.note.step).first->second;
-    of_topic = std::min(of_topic, partition.note.step);
+    RestoreStep& of_topic = earliest.try_emplace(name.topic, partition.checkpoint.step).first->second;
+    of_topic = std::min(of_topic, partition.checkpoint.step);
   }
   std::vector<const RestoredTopic*> topics;
   for (const auto& [topic, at] : earliest)
@@ -295,7 +296,7 @@ ClusterRestoreTotals TotalsOf(const RestoredPartitions& partitions) {
     totals.bytes += partition.copy.bytes;
     totals.records += partition.copy.records;
     if (partition.is_begun())
-      totals.records_in_all += static_cast<uint64_t>(partition.note.next.target - partition.note.first);
+      totals.records_in_all += static_cast<uint64_t>(partition.checkpoint.next.target - partition.checkpoint.first);
     if (!partition.copy.needs_help()) continue;
     ++totals.failed_partitions;
     if (TroubleOf(partition.copy.reason()) == TroubleKind::kDiverged) ++totals.spoiled_partitions;

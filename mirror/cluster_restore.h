@@ -1,5 +1,5 @@
 // Writes a source that never changes into a running cluster: topics, records, settings, ACLs, and last the groups.
-// A run that is killed resumes from the notes in the target, and does no step twice.
+// A run that is killed resumes from the checkpoints in the target, and does no step twice.
 #pragma once
 
 #include <functional>
@@ -52,8 +52,8 @@ class ClusterRestore {
   // Returns the log end offsets of these partitions. kFailedPrecondition: one has records.
   asio::awaitable<absl::StatusOr<std::map<TopicPartition, Offset>>> EndsOfEmpty(std::vector<TopicPartition> partitions);
   asio::awaitable<absl::Status> BeginPartitions();
-  // Stores the first notes of these partitions, unless another restore has done so.
-  asio::awaitable<absl::Status> StoreFirstNotes(std::vector<TopicPartition> fresh, ProducerStamp producer);
+  // Stores the first checkpoints of these partitions, unless another restore has done so.
+  asio::awaitable<absl::Status> StoreFirstCheckpoints(std::vector<TopicPartition> fresh, ProducerStamp producer);
   asio::awaitable<AuditFacts> AskTarget();
   // Keeps the next run from taking what is wrong with a topic for the work of its clients.
   asio::awaitable<void> NoteShortTopics(const AuditReport& report);

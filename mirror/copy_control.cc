@@ -26,9 +26,9 @@ CopyControl::CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClu
       origins_(origins),
       notice_(notice),
       pump_(owner.io(), config, {clusters.source(), clusters.target()}, notice, *this),
-      notes_(tasks_, config, clusters, notice, *this),
-      decider_(tasks_, config, clusters, notes_, notice),
-      searches_(tasks_, decider_, notes_, *this),
+      checkpoints_(tasks_, config, clusters, notice, *this),
+      decider_(tasks_, config, clusters, checkpoints_, notice),
+      searches_(tasks_, decider_, checkpoints_, *this),
       tombstones_(owner.io(), clusters.source(),
                   {config.source.client, config.accepted_keys,
                    std::make_unique<KeyMarkGroup>(owner.io(), config, clusters.source(), clusters.target()),
@@ -40,7 +40,7 @@ CopyControl::CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClu
 
 void CopyControl::Start() {
   tasks_.Spawn(searches_.Run());
-  tasks_.Spawn(notes_.Run());
+  tasks_.Spawn(checkpoints_.Run());
   tasks_.Spawn(pump_.Run());
   tasks_.Spawn(tombstones_.Run());
 }
@@ -57,10 +57,10 @@ void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition los
   if (partition.on_thread) pump_.Sync();
   lost.has_batches_in_doubt = partition.unconfirmed_bytes > 0;
   Detach(partition);
-  if (lost.must_jump) notes_.RequireJump(partition);
+  if (lost.must_jump) checkpoints_.RequireJump(partition);
   if (lost.is_fenced) {
-    notes_.Discard(partition);
-    notes_.ReadAgain();
+    checkpoints_.Discard(partition);
+    checkpoints_.ReadAgain();
   }
   searches_.KeepReason(partition, lost);
   const std::optional<Uuid> there = clusters_.TopicIdAtTarget(partition.target);
@@ -77,7 +77,7 @@ void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<Mirror
   }
   if (!position.ok()) return StopPartition(partition, MirrorState::kFailed, position.status());
   if (position->question == OpenQuestion::kTargetLacksRecords && position->lacking > 0)
-    notes_.NoteLoss(partition, *position);
+    checkpoints_.NoteLoss(partition, *position);
   if (position->question != OpenQuestion::kNone)
     return StopPartition(partition, MirrorState::kDiverged,
                          absl::FailedPreconditionError(decider_.DescribeQuestionOf(partition, *position)));
@@ -132,11 +132,11 @@ void CopyControl::SetWritable(const std::string& topic, bool is_writable) {
 void CopyControl::Begin(MirroredPartition& partition) {
   const MirrorPosition position = *std::exchange(Of(partition).found, std::nullopt);
   if (position.is_empty || position.target_end == Offset{0}) tombstones_.OnNewCopy(partition.source);
-  if (position.is_empty && !position.is_jump && notes_.Find(partition) == nullptr) ReportUnusedStart(partition);
+  if (position.is_empty && !position.is_jump && checkpoints_.Find(partition) == nullptr) ReportUnusedStart(partition);
   const bool needs_runs = config_.groups.size() > 0 || config_.purged.size() > 0;
   partition.offsets.KeepRuns(needs_runs ? CopiedOffsets::kBytesForGroups : CopiedOffsets::kBytesForAudits);
   pump_.Seek(partition, position);
-  if (notes_.Begin(partition, position)) OnNoted(partition);
+  if (checkpoints_.Begin(partition, position)) OnNoted(partition);
 }
 
 void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
@@ -150,7 +150,7 @@ void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
 
 void CopyControl::OnNoted(MirroredPartition& partition) {
   if (partition.is_attached()) return pump_.OnEpochNoted(partition);
-  if (Of(partition).hold == Holding::kAwaitsNote) {
+  if (Of(partition).hold == Holding::kAwaitsCheckpoint) {
     Of(partition).hold = Holding::kReserved;
     return;
   }
@@ -164,7 +164,7 @@ void CopyControl::OnNoted(MirroredPartition& partition) {
     if (!std::exchange(awaits_times_, true)) tasks_.Spawn(AwaitFirstTimes());
     return;
   }
-  pump_.Attach(partition, notes_.Find(partition)->producer);
+  pump_.Attach(partition, checkpoints_.Find(partition)->producer);
   has_new_flows_ = true;
   partition.BecomeRunning();
 }
@@ -190,7 +190,7 @@ void CopyControl::ReportDoubles(const MirroredPartition& partition, const Mirror
                        ? absl::StrCat(name, ": the target has ", position.doubled,
                                       " records twice, because it did not recognise them when they came again")
                        : absl::StrCat(name, ": records may be copied again from offset ", position.source_next.value,
-                                      " on, because the source has deleted some since the mirror noted its position"),
+                                      " on, because the source has deleted some since the mirror's last checkpoint"),
            .partitions = {partition.source}});
 }
 
@@ -225,17 +225,16 @@ bool CopyControl::PassGap(MirroredPartition& partition, const MirrorPosition& po
   return true;
 }
 
-bool CopyControl::StopCircle(MirroredPartition& partition) {
-  const Circle circle = origins_.CircleOf(partition.source.topic);
-  if (circle == Circle::kNone || (partition.needs_help() && !Of(partition).was_in_circle)) return false;
-  Of(partition).was_in_circle = true;
-  circled_.insert(partition.source.topic);
-  if (circle == Circle::kClosed) {
-    StopPartition(
-        partition, MirrorState::kDiverged,
-        absl::FailedPreconditionError(
-            "its records come from the target through other mirrors, and would go round in a circle; leave the "
-            "topic out of one mirror, or stop the others: this mirror resumes about two minutes later"));
+bool CopyControl::StopLoop(MirroredPartition& partition) {
+  const ReplicationLoop loop = origins_.LoopOf(partition.source.topic);
+  if (loop == ReplicationLoop::kNone || (partition.needs_help() && !Of(partition).was_in_loop)) return false;
+  Of(partition).was_in_loop = true;
+  looped_.insert(partition.source.topic);
+  if (loop == ReplicationLoop::kClosed) {
+    StopPartition(partition, MirrorState::kDiverged,
+                  absl::FailedPreconditionError(
+                      "its records come from the target through other mirrors, which is a replication loop; leave the "
+                      "topic out of one mirror, or stop the others: this mirror resumes about two minutes later"));
   } else {
     Detach(partition);
     partition.BecomeFindingPosition(absl::UnavailableError(
@@ -264,7 +263,7 @@ void CopyControl::Detach(MirroredPartition& partition) {
   Of(partition).hold = Holding::kNone;
   without_time_.erase(partition.source);
   if (partition.on_thread) pump_.Sync();
-  notes_.BeforeDetach(partition);
+  checkpoints_.BeforeDetach(partition);
   pump_.Detach(partition);
 }
 
@@ -294,15 +293,16 @@ bool CopyControl::IsHeld(const MirroredPartition& partition) const {
 
 absl::StatusOr<ProducerStamp> CopyControl::ReserveEpoch(MirroredPartition& partition) {
   SLIP_CHECK(Of(partition).hold != Holding::kNone);
-  // A mirror that misses the note jumps to the next epoch. It must not count a late tombstone as one of its records.
+  // A mirror that misses the checkpoint jumps to the next epoch. It must not count a late tombstone as its record.
   constexpr int kEpochsAhead = 10;
-  ProducerStamp producer = notes_.Find(partition)->producer;
+  ProducerStamp producer = checkpoints_.Find(partition)->producer;
   if (producer.producer_id < 0 || producer.producer_epoch >= std::numeric_limits<int16_t>::max() - kEpochsAhead)
     return absl::FailedPreconditionError("the mirror's producer has no epoch left for the tombstones");
   producer = {producer.producer_id, static_cast<int16_t>(producer.producer_epoch + kEpochsAhead), 0};
   Detach(partition);
-  Of(partition).hold = Holding::kAwaitsNote;
-  notes_.Begin(partition, JumpAfterRepair(partition.copied_to, partition.copied_epoch, partition.target_end, producer));
+  Of(partition).hold = Holding::kAwaitsCheckpoint;
+  checkpoints_.Begin(partition,
+                     JumpAfterRepair(partition.copied_to, partition.copied_epoch, partition.target_end, producer));
   return producer;
 }
 
@@ -315,14 +315,14 @@ void CopyControl::Release(MirroredPartition& partition, std::optional<Offset> ta
   }
   if (!target_end) return LookForPosition(partition, {});
   Of(partition).found =
-      JumpAfterRepair(partition.copied_to, partition.copied_epoch, *target_end, notes_.Find(partition)->producer);
+      JumpAfterRepair(partition.copied_to, partition.copied_epoch, *target_end, checkpoints_.Find(partition)->producer);
   Begin(partition);
 }
 
 bool CopyControl::Forget(MirroredPartition& partition) {
   SLIP_CHECK(!partition.is_attached());
   if (!searches_.Forget(partition)) return false;
-  notes_.Forget(partition);
+  checkpoints_.Forget(partition);
   pump_.Forget(partition);
   without_time_.erase(partition.source);
   partitions_.erase(partition.source);
@@ -331,20 +331,20 @@ bool CopyControl::Forget(MirroredPartition& partition) {
 
 asio::awaitable<void> CopyControl::EndCopying() {
   co_await pump_.Drain();
-  co_await notes_.StoreLast();
+  co_await checkpoints_.StoreLast();
 }
 
 asio::awaitable<void> CopyControl::EndCopying(std::vector<MirroredPartition*> partitions) {
   for (const MirroredPartition* const partition : partitions) Of(*partition).is_leaving = true;
   co_await pump_.Drain(std::move(partitions));
-  co_await notes_.StoreLast();
+  co_await checkpoints_.StoreLast();
 }
 
 void CopyControl::LeaveToOthers(MirroredPartition& partition) {
   Detach(partition);
   Of(partition).is_leaving = false;
   partition.offsets = {};  // the other mirror may copy it from the beginning
-  notes_.Discard(partition);
+  checkpoints_.Discard(partition);
   partition.BecomeElsewhere();
 }
 

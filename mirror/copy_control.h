@@ -1,6 +1,6 @@
-// Takes each partition through its states: finds its position, notes it, and lets its records flow.
+// Takes each partition through its states: finds its position, stores a checkpoint, and lets its records flow.
 //
-//   LookForPosition -> PositionSearches -> (its topic may be written) -> PositionNotes -> RecordPump
+//   LookForPosition -> PositionSearches -> (its topic may be written) -> CheckpointKeeper -> RecordPump
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@
 namespace slipstream {
 
 // Used on one thread.
-class CopyControl final : private RecordPumps::Owner, private PositionNotes::Owner, private PositionSearches::Owner {
+class CopyControl final : private RecordPumps::Owner, private CheckpointKeeper::Owner, private PositionSearches::Owner {
  public:
   // All outlive this.
   CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters, const TopicOrigins& origins,
@@ -33,11 +33,11 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   // What is fetched already still reaches the target. Resuming also tries a partition in trouble again.
   void SetPaused(MirroredPartition& partition, bool paused);
   // Stops the partition if its records came from the target, or may have. Returns true then.
-  bool StopCircle(MirroredPartition& partition);
-  bool IsOrWasInCircle(const std::string& topic) const {  // of the source, at any time of this run
-    return origins_.CircleOf(topic) != Circle::kNone || circled_.contains(topic);
+  bool StopLoop(MirroredPartition& partition);
+  bool IsOrWasInLoop(const std::string& topic) const {  // of the source, at any time of this run
+    return origins_.LoopOf(topic) != ReplicationLoop::kNone || looped_.contains(topic);
   }
-  bool TakeWasInCircle(MirroredPartition& partition) { return std::exchange(Of(partition).was_in_circle, false); }
+  bool TakeWasInLoop(MirroredPartition& partition) { return std::exchange(Of(partition).was_in_loop, false); }
   // Returns false, and forgets nothing, while a search uses the partition. REQUIRES: it is detached.
   bool Forget(MirroredPartition& partition);
 
@@ -65,7 +65,7 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void StartNewFlows();  // UseLeadersSoon, if a partition has begun since UseLeaders
   // `is_heard` tells whether the group that shares the partitions still counts this mirror as a member.
   void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
-  // Waits until nothing is on its way any more, and then notes where the next mirror continues.
+  // Waits until nothing is on its way any more, and then stores the checkpoints for the next mirror.
   asio::awaitable<void> EndCopying();
   // Ends copying for these partitions only. They send nothing more before LeaveToOthers.
   asio::awaitable<void> EndCopying(std::vector<MirroredPartition*> partitions);
@@ -74,29 +74,29 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void Start();  // its tasks run until the owner is cancelled
 
   RecordPumps& pump() { return pump_; }
-  PositionNotes& notes() { return notes_; }
+  CheckpointKeeper& checkpoints() { return checkpoints_; }
   PositionDecider& decider() { return decider_; }
   PositionSearches& searches() { return searches_; }
   TombstoneWatch& tombstones() { return tombstones_; }
   const TombstoneWatch& tombstones() const { return tombstones_; }
 
  private:
-  enum class Holding : uint8_t { kNone, kAttached, kAwaitsNote, kReserved };
+  enum class Holding : uint8_t { kNone, kAttached, kAwaitsCheckpoint, kReserved };
   struct Controlled {
     const MirroredPartition& partition;
     std::optional<MirrorPosition> found;
     Holding hold = Holding::kNone;
-    bool is_to_pause = false;    // the user wants it so, also after another mirror of the group has had it
-    bool was_in_circle = false;  // or perhaps; it resumes by itself when that is over
-    bool is_leaving = false;     // for another mirror of the group
+    bool is_to_pause = false;  // the user wants it so, also after another mirror of the group has had it
+    bool was_in_loop = false;  // or perhaps; it resumes by itself when that is over
+    bool is_leaving = false;   // for another mirror of the group
   };
 
   Controlled& Of(const MirroredPartition& partition);
   bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) override {
-    return notes_.MaySendEpoch(partition, epoch);
+    return checkpoints_.MaySendEpoch(partition, epoch);
   }
   LeaderEpoch NotedEpoch(const MirroredPartition& partition) const override {
-    return notes_.Find(partition)->read_epoch;
+    return checkpoints_.Find(partition)->read_epoch;
   }
   void OnHole(MirroredPartition& partition) override { tombstones_.OnHole(partition.source); }
   void OnMetadataNeeded() override { clusters_.WantRefresh(); }
@@ -106,7 +106,7 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   // Calls UseLeaders at once, unless a large mirror has done so too often. One later call then serves all requests.
   void UseLeadersSoon() override;
   asio::awaitable<void> UseLeadersLater();
-  bool MaySearch(MirroredPartition& partition) override { return !StopCircle(partition); }
+  bool MaySearch(MirroredPartition& partition) override { return !StopLoop(partition); }
   void OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) override;
   void OnSearchesEnded() override;
   // Does what the gap policy says. Returns false if that stops the partition.
@@ -122,14 +122,14 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   const MirrorNotices& notice_;
   std::function<bool()> is_heard_;
   RecordPumps pump_;
-  PositionNotes notes_;
+  CheckpointKeeper checkpoints_;
   PositionDecider decider_;
   PositionSearches searches_;
   TombstoneWatch tombstones_;
   std::map<TopicPartition, Controlled> partitions_;
   // New copies that are noted, and wait for TombstoneWatch::AwaitsFirstTime.
   std::map<TopicPartition, MirroredPartition*> without_time_;
-  std::set<std::string> writable_, circled_;
+  std::set<std::string> writable_, looped_;
   VisitPace leaders_pace_;
   bool has_new_flows_ = false;  // since UseLeaders
   bool awaits_pace_ = false;    // UseLeadersLater runs

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kAskForIdAgain{100};
 constexpr std::chrono::milliseconds kLookForEnd{20};
-constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
+constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last checkpoint
 constexpr std::chrono::milliseconds kStartAgain{5'000};
 constexpr std::chrono::microseconds kRefreshPausePerPartition{50};
 constexpr std::chrono::milliseconds kRefreshPauseMax{2'500};
@@ -35,18 +35,21 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       roster_(tasks_, config_, clusters_, partitions_, control_, preparer_, notice_),
       mirror_maker_topics_(
           tasks_, config_, clusters_.target(), [this] { clusters_.WantRefresh(); }, notice_),
-      groups_(tasks_, config_, clusters_.source(), clusters_.target(),
-              {.find =
-                   [this](const TopicPartition& name) {
-                     const auto found = partitions_.find(name);
-                     return found == partitions_.end() ? nullptr : found->second.get();
-                   },
-               .note_of = [this](const MirroredPartition& partition) { return control_.notes().NoteNow(partition); }},
-              mirror_maker_topics_, notice_),
-      purges_(tasks_, config_, clusters_, partitions_, control_.notes(), preparer_.directions(), groups_, notice_),
+      groups_(
+          tasks_, config_, clusters_.source(), clusters_.target(),
+          {.find =
+               [this](const TopicPartition& name) {
+                 const auto found = partitions_.find(name);
+                 return found == partitions_.end() ? nullptr : found->second.get();
+               },
+           .checkpoint_of =
+               [this](const MirroredPartition& partition) { return control_.checkpoints().CheckpointNow(partition); }},
+          mirror_maker_topics_, notice_),
+      purges_(tasks_, config_, clusters_, partitions_, control_.checkpoints(), preparer_.directions(), groups_,
+              notice_),
       repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
       audit_(tasks_, config_,
-             {clusters_, partitions_, control_.pump(), control_.notes(), groups_, origins_, preparer_.topics(),
+             {clusters_, partitions_, control_.pump(), control_.checkpoints(), groups_, origins_, preparer_.topics(),
               preparer_.settings()},
              notice_, std::bind_front(&Mirror::FixFindings, this)),
       last_audit_(tasks_, config_, {clusters_.subscription(), partitions_, groups_, mirror_maker_topics_, audit_}),
@@ -72,7 +75,7 @@ asio::awaitable<absl::Status> Mirror::Begin() {
   }
   const auto began = std::chrono::steady_clock::now();
   for (;;) {
-    const absl::Status given = co_await control_.notes().GetProducerId(BrokerId());
+    const absl::Status given = co_await control_.checkpoints().GetProducerId(BrokerId());
     // A lost connection gets as much time as the search for the cluster.
     const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
     const bool may_pass =
@@ -132,7 +135,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     ReportOtherOffsets();
     const bool may_purge = result.ok() && !last_audit_.has_failed();
     if (config_.purged.size() > 0 && may_purge && !is_ending() && !clusters_.is_replaced()) {
-      co_await control_.notes().StoreLast();
+      co_await control_.checkpoints().StoreLast();
       co_await purges_.Follow();
     }
   }
@@ -197,10 +200,11 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   const TopicOwners noted = origins_.NotedOwners();
   co_await earlier_copies_.Remember(noted);
   const MirroredTopics topics = copied_ = naming_.Decide(wanted, noted);
-  MirroredTopics without_circles = topics;
-  std::erase_if(without_circles, [this](const auto& topic) { return origins_.CircleOf(topic.first) != Circle::kNone; });
+  MirroredTopics without_loops = topics;
+  std::erase_if(without_loops,
+                [this](const auto& topic) { return origins_.LoopOf(topic.first) != ReplicationLoop::kNone; });
   const bool may_write = roster_.membership() == nullptr || roster_.membership()->agrees_on_names();
-  if (may_write) SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_circles));
+  if (may_write) SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_loops));
   if (tasks_.cancelled()) co_return absl::CancelledError("stopped");
   roster_.Update(topics, naming_.refused());
   has_all_topics_ = clusters_.subscription().is_settled();

@@ -33,7 +33,7 @@ class Mirror final : private Subscription::Events {
   Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice);
   ~Mirror() override;
 
-  // Copies until Stop, and then notes how far it has come. With `until_caught_up` it also ends when the target has
+  // Copies until Stop, and then stores its checkpoints. With `until_caught_up` it also ends when the target has
   // everything that the source had when the copy of each partition began; it does not wait for partitions that need
   // help, and audits the copy last. An error says why the mirror could not start, or names the first partition that
   // needs help, keeps less than its source, or cannot be repaired, or it has a line for each finding of the audit.
@@ -74,7 +74,7 @@ class Mirror final : private Subscription::Events {
   enum class Phase : uint8_t {
     kStarting,
     kRunning,
-    kEnding,  // the last batches and notes are on their way, until tasks_ is cancelled
+    kEnding,  // the last batches and checkpoints are on their way, until tasks_ is cancelled
   };
 
   // Finds both clusters, and decides the names of the copies.

@@ -43,7 +43,7 @@ asio::awaitable<absl::Status> MirrorClusters::Find() {
   const std::string& id = source().cluster_id;
   if (!id.empty() && id == target_.metadata().cluster_id)
     co_return absl::InvalidArgumentError(
-        absl::StrCat("source and target are the same cluster, ", id, ": records would be copied in a circle"));
+        absl::StrCat("source and target are the same cluster, ", id, ": that would be a replication loop"));
   co_return absl::OkStatus();
 }
 

@@ -57,7 +57,7 @@ asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets of
   for (int tries = 1;; ++tries) {
     if (tries % kTriesWithOneBroker == 0)
       for (ClusterClient* const cluster : {&source_, &target_}) cluster->TurnToAnother();
-    const absl::Status read = co_await ReadNotes();
+    const absl::Status read = co_await ReadCheckpoints();
     auto next = offsets.begin();
     const auto translate_some = [&]() -> asio::awaitable<void> {
       while (next != offsets.end()) {
@@ -83,31 +83,31 @@ asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets of
   }
 }
 
-asio::awaitable<absl::Status> OffsetTranslator::ReadNotes() {
+asio::awaitable<absl::Status> OffsetTranslator::ReadCheckpoints() {
   SLIP_CO_RETURN_IF_ERROR(co_await target_.Refresh());
   std::vector<std::string> groups;
   if (has_source()) {
     SLIP_CO_RETURN_IF_ERROR(co_await source_.Refresh());
-    groups.push_back(PositionsGroup(source_.metadata().cluster_id, target_.metadata().cluster_id));
+    groups.push_back(CheckpointsGroup(source_.metadata().cluster_id, target_.metadata().cluster_id));
   } else {
-    const Admin::GroupFilter has_notes = [this](const ListedGroup& group) {
-      return IsPositionsGroup(group.group_id, target_.metadata().cluster_id);
+    const Admin::GroupFilter has_checkpoints = [this](const ListedGroup& group) {
+      return IsCheckpointsGroup(group.group_id, target_.metadata().cluster_id);
     };
-    const GroupsWithOffsets found = co_await target_groups_.ReadGroups(has_notes, std::set<std::string>());
+    const GroupsWithOffsets found = co_await target_groups_.ReadGroups(has_checkpoints, std::set<std::string>());
     SLIP_CO_RETURN_IF_ERROR(found.incomplete);
     for (const FetchedOffsetsOfGroup& group : found.groups) groups.push_back(group.group_id);
   }
   SLIP_CO_ASSIGN_OR_RETURN(topic_notes_, co_await ReadTopicNotes(target_groups_, /*only_listed=*/true));
-  notes_.clear();
+  checkpoints_.clear();
   for (const std::string& group : groups) {
-    SLIP_CO_ASSIGN_OR_RETURN(NotesByPartition notes, co_await ReadPositionNotes(target_groups_, group));
-    notes_.merge(notes);
+    SLIP_CO_ASSIGN_OR_RETURN(CheckpointsByPartition checkpoints, co_await ReadMirrorCheckpoints(target_groups_, group));
+    checkpoints_.merge(checkpoints);
   }
   co_return absl::OkStatus();
 }
 
-absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartition& name,
-                                                             const TopicPartition& copy) const {
+absl::StatusOr<const MirrorCheckpoint*> OffsetTranslator::CheckpointOf(const TopicPartition& name,
+                                                                       const TopicPartition& copy) const {
   if (!target_.metadata().LeaderOf(copy))
     return absl::NotFoundError(absl::StrCat("the target has no ", copy.ToString(),
                                             "; give the mirror's --topic-prefix and --rename, if it has any"));
@@ -118,13 +118,13 @@ absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartitio
         return absl::FailedPreconditionError(
             absl::StrCat("the target's ", copy.topic, " is the copy of topic ", original,
                          "; give that name, and the mirror's --topic-prefix and --rename"));
-  if (notes_.count(copy) > 1)
+  if (checkpoints_.count(copy) > 1)
     return absl::FailedPreconditionError("mirrors from several clusters have written it; name one with --source");
-  const auto found = notes_.find(copy);
-  if (found == notes_.end() ||
+  const auto found = checkpoints_.find(copy);
+  if (found == checkpoints_.end() ||
       AreDifferentTopics(found->second.target_topic_id, target_.metadata().topics.at(copy.topic).topic_id))
     return absl::NotFoundError(
-        "the target has no position of a mirror for it. Check that the clusters are not swapped; "
+        "the target has no checkpoint of a mirror for it. Check that the clusters are not swapped; "
         "a link keeps the offsets, so they need no translation");
   if (has_source() && !source_.metadata().LeaderOf(name))
     return absl::NotFoundError("the source does not have it; leave out --source if the topic was deleted");
@@ -137,11 +137,11 @@ absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartitio
 
 asio::awaitable<absl::StatusOr<TargetPlace>> OffsetTranslator::PlaceOf(TopicPartition name, Offset offset) {
   const TopicPartition copy = config_.names.Of(name);
-  SLIP_CO_ASSIGN_OR_RETURN(const PositionNote* const note, NoteOf(name, copy));
-  const Offset copied_to = note->next.source;
+  SLIP_CO_ASSIGN_OR_RETURN(const MirrorCheckpoint* const checkpoint, CheckpointOf(name, copy));
+  const Offset copied_to = checkpoint->next.source;
   if (offset > copied_to && has_source()) co_return co_await ExplainUncopied(name, offset, copied_to);
   // Beyond the last pair the target may have records that its own producers have written since a failover.
-  const NotedPlace noted = TranslateByNote(*note, std::min(offset, copied_to));
+  const NotedPlace noted = TranslateByCheckpoint(*checkpoint, std::min(offset, copied_to));
   TargetPlace place{noted.lowest, offset <= copied_to && noted.lowest == noted.highest};
   if (has_source()) {
     const PlaceSearch search{source_records_, target_records_, name, copy, std::numeric_limits<int64_t>::max()};

@@ -1,4 +1,4 @@
-// Translates offsets of the source that a program keeps outside Kafka, by the notes that mirrors have left in the
+// Translates offsets of the source that a program keeps outside Kafka, by the checkpoints that mirrors have left in the
 // target. It only reads, and needs no running mirror.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 #include "mirror/groups/target_place.h"
 #include "mirror/mirror_clusters.h"
-#include "mirror/position/position_store.h"
+#include "mirror/position/checkpoint_store.h"
 #include "mirror/topics/topic_origins.h"
 
 namespace slipstream {
@@ -19,8 +19,8 @@ class OffsetTranslator {
   using Offsets = std::map<TopicPartition, Offset>;
   using Places = std::map<TopicPartition, absl::StatusOr<TargetPlace>>;  // by the source's names
 
-  // Uses the clusters and the names of `config`. Without brokers of the source only the notes count. `notice` hears of
-  // records that the target lacks. Both outlive this.
+  // Uses the clusters and the names of `config`. Without brokers of the source only the checkpoints count. `notice`
+  // hears of records that the target lacks. Both outlive this.
   OffsetTranslator(asio::io_context& io, const MirrorConfig& config, const MirrorNotices& notice);
 
   asio::awaitable<absl::Status> Open();
@@ -30,8 +30,8 @@ class OffsetTranslator {
 
  private:
   bool has_source() const { return !config_.source.bootstrap.empty(); }
-  asio::awaitable<absl::Status> ReadNotes();
-  absl::StatusOr<const PositionNote*> NoteOf(const TopicPartition& name, const TopicPartition& copy) const;
+  asio::awaitable<absl::Status> ReadCheckpoints();
+  absl::StatusOr<const MirrorCheckpoint*> CheckpointOf(const TopicPartition& name, const TopicPartition& copy) const;
   asio::awaitable<absl::StatusOr<TargetPlace>> PlaceOf(TopicPartition name, Offset offset);
   asio::awaitable<absl::Status> ExplainUncopied(TopicPartition name, Offset offset, Offset copied_to);
   // Moves a place to the target's log start, if its records are deleted.
@@ -42,7 +42,7 @@ class OffsetTranslator {
   ClusterClient source_, target_;
   Admin target_groups_;
   PartitionReader source_records_, target_records_;
-  std::multimap<TopicPartition, PositionNote> notes_;  // one of each source that was copied there
+  std::multimap<TopicPartition, MirrorCheckpoint> checkpoints_;  // one of each source that was copied there
   NotesByTopic topic_notes_;
   InterruptibleSleep pause_;
 };

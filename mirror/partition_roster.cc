@@ -75,7 +75,7 @@ bool PartitionRoster::IsUnchanged(const std::string& from, const TopicMetadata& 
         !copy.partitions.contains(index))
       return false;
   }
-  return !control_.IsOrWasInCircle(from);
+  return !control_.IsOrWasInLoop(from);
 }
 
 void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id) {
@@ -91,8 +91,8 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
     guessed_.erase(source);
     return;
   }
-  if (control_.StopCircle(partition)) return;
-  const bool is_copied_again = control_.TakeWasInCircle(partition) || partition.state() == MirrorState::kLeftOut;
+  if (control_.StopLoop(partition)) return;
+  const bool is_copied_again = control_.TakeWasInLoop(partition) || partition.state() == MirrorState::kLeftOut;
   const bool has_first_id = partition.source_topic_id.IsZero() && !topic_id.IsZero() && !partition.needs_help();
   const bool was_guessed = guessed_.erase(source) > 0;
   if (AreDifferentTopics(partition.source_topic_id, topic_id) && !partition.needs_help()) {

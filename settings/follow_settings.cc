@@ -402,8 +402,8 @@ void AddBootstrapTimeoutProperty(PropertyTable& table, std::chrono::milliseconds
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
   table
       .AddInt32(bounded::kNumReplicaFetchers,
-                "fetcher threads per leader; follow adds more during a catch-up unless it is set, and join over a long "
-                "link if it is 1",
+                "fetcher threads per leader; follow adds more during a catch-up unless it is set, and join over a "
+                "distant network if it is 1",
                 fetcher.num_replica_fetchers)
       .Live();
   table.AddBytes(bounded::kReplicaFetchMinBytes, "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);

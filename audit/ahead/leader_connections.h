@@ -1,4 +1,4 @@
-// The connections on which `verify` fetches from one broker: one, and more while a long link is the limit.
+// The connections on which `verify` fetches from one broker: one, and more while a distant network is the limit.
 #pragma once
 
 #include <chrono>

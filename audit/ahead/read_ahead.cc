@@ -14,7 +14,7 @@ namespace {
 // With its headers a response fits into a buffer of 4 MiB. Buffers above 2 MiB consist of huge pages.
 constexpr int32_t kFetchedBytesMax = (4 << 20) - (256 << 10);
 constexpr int64_t kHugePageBytes = 2 << 20;
-// On a long link small responses spread over the connections sooner. But about two batches of each arrive twice.
+// On a distant network small responses spread over the connections sooner. But about two batches of each arrive twice.
 constexpr int32_t kFarResponseBytesMin = 1 << 20, kFarResponseBatches = 32;
 // The memory for responses. The present partition may add half as much.
 constexpr int64_t kNearBytes = 12 << 20, kFarBytes = 64 << 20;

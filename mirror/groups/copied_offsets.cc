@@ -128,10 +128,10 @@ std::optional<Offset> CopiedOffsets::Translate(Offset source) const {
 std::optional<NotedPlace> CopiedOffsets::FindPairsAround(Offset source) const {
   if (source < begin_.source || source >= StartOfRuns().source) return std::nullopt;
   const auto after = std::ranges::upper_bound(pairs_, source, {}, &OffsetPair::source);
-  PositionNote around;
+  MirrorCheckpoint around;
   around.next = after == pairs_.end() ? StartOfRuns() : *after;
   around.older.push_back(after == pairs_.begin() ? begin_ : *std::prev(after));
-  return TranslateByNote(around, source);
+  return TranslateByCheckpoint(around, source);
 }
 
 }  // namespace slipstream

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "log/offset.h"
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 
 namespace slipstream {
 

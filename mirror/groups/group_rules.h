@@ -13,7 +13,7 @@
 
 #include "log/status.h"
 #include "mirror/mirror_config.h"
-#include "mirror/position/position_store.h"
+#include "mirror/position/checkpoint_store.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/list_groups.h"
 

@@ -57,7 +57,7 @@ asio::awaitable<absl::StatusOr<LastPlace>> FindGroupPlace(const PlaceSearch& sea
   if (place.is_exact) co_return found;
   found.highest = place.highest.value_or(noted ? noted->highest : std::max(place.offset, target_end));
   if (noted && !noted->before && place.offset < found.highest) {
-    // Before the oldest note, as after a failback, only the group's next record gives a useful bound.
+    // Before the oldest checkpoint, as after a failback, only the group's next record gives a useful bound.
     SLIP_CO_ASSIGN_OR_RETURN(
         const std::optional<Offset> next,
         co_await FindNextRecord(search.source, search.at_source, source, search.target, search.at_target, *noted));
@@ -174,9 +174,9 @@ asio::awaitable<absl::Status> GroupTranslator::Search(const std::string& group, 
   std::optional<NotedPlace> noted = partition->offsets.FindPairsAround(source);
   if (noted) {
     search.unbroken_from = noted->before->target;
-  } else if (const std::optional<PositionNote> note = copies_.note_of(*partition)) {
-    noted = TranslateByNote(*note, source);
-    search.unbroken_from = UnbrokenFrom(*note);
+  } else if (const std::optional<MirrorCheckpoint> checkpoint = copies_.checkpoint_of(*partition)) {
+    noted = TranslateByCheckpoint(*checkpoint, source);
+    search.unbroken_from = UnbrokenFrom(*checkpoint);
   }
   LastPlace place = search.last.value_or(LastPlace());
   if (!search.last || place.source != source) {

@@ -13,7 +13,7 @@
 
 #include "mirror/groups/by_partition.h"
 #include "mirror/mirrored_partition.h"
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "session/wire/messages/offset_fetch.h"
 
 namespace slipstream {
@@ -68,7 +68,9 @@ struct GroupCommit {
 struct CopyLookup {
   std::function<const MirroredPartition*(const TopicPartition& source)> find;  // nullptr: there is none
   // For offsets that were copied before this run. A link needs none.
-  std::function<std::optional<PositionNote>(const MirroredPartition&)> note_of = [](auto&) { return std::nullopt; };
+  std::function<std::optional<MirrorCheckpoint>(const MirroredPartition&)> checkpoint_of = [](auto&) {
+    return std::nullopt;
+  };
 };
 
 // Tells a loop over offsets when to let the thread's other work run.

@@ -131,12 +131,14 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindFirstEqual(PartitionR
 
 }  // namespace
 
-std::optional<Offset> UnbrokenFrom(const PositionNote& note) {
-  const ProducerStamp& producer = note.producer;
+std::optional<Offset> UnbrokenFrom(const MirrorCheckpoint& checkpoint) {
+  const ProducerStamp& producer = checkpoint.producer;
   if (producer.producer_id < 0 || producer.base_sequence < 0) return std::nullopt;
-  const Offset epoch_start = note.next.target + -int64_t{producer.base_sequence};  // later once sequences have wrapped
+  const Offset epoch_start =
+      checkpoint.next.target + -int64_t{producer.base_sequence};  // later once sequences have wrapped
   // A pair at the start of the epoch may be from before the jump, unless the copy began with that epoch.
-  const bool is_first = epoch_start == Offset{0} && producer.producer_epoch == 0 && note.chosen != ChosenPlace::kResume;
+  const bool is_first =
+      epoch_start == Offset{0} && producer.producer_epoch == 0 && checkpoint.chosen != ChosenPlace::kResume;
   return is_first ? epoch_start : epoch_start + 1;
 }
 

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 
 namespace slipstream {
 
@@ -36,13 +36,13 @@ struct TargetPlace {
   Offset offset;
   bool is_exact = false;  // otherwise a consumer may read records again from there, but skips none
   Offset counts_to{-1};   // as in LastPlace, if the search has shown it
-  std::optional<Offset> highest = std::nullopt;  // of a place that is not exact; nullopt: as the note says
+  std::optional<Offset> highest = std::nullopt;  // of a place that is not exact; nullopt: as the checkpoint says
 };
 
-// Returns PlaceSearch::unbroken_from for the pairs of this note. Each jump begins a new epoch of the producer.
-std::optional<Offset> UnbrokenFrom(const PositionNote& note);
+// Returns PlaceSearch::unbroken_from for the pairs of this checkpoint. Each jump begins a new epoch of the producer.
+std::optional<Offset> UnbrokenFrom(const MirrorCheckpoint& checkpoint);
 
-// `noted`: what the partition's note says about `offset`; nullopt: it has none. `search` outlives the call.
+// `noted`: what the partition's checkpoint says about `offset`; nullopt: it has none. `search` outlives the call.
 asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
                                                              std::optional<NotedPlace> noted);
 

@@ -85,9 +85,9 @@ class KeyRepair::Removal final : public StaleKeys::Sink {
     SLIP_CO_ASSIGN_OR_RETURN(const ProducerStamp producer, control.ReserveEpoch(partition));
     const std::function<bool()> is_noted = [&] { return control.IsEpochReserved(partition); };
     SLIP_CO_RETURN_IF_ERROR(co_await repair_.WaitWhileHeld(name_, is_noted));
-    if (control.notes().FindStored(partition) == nullptr)
+    if (control.checkpoints().FindStored(partition) == nullptr)
       co_return absl::FailedPreconditionError(
-          "the target does not take the mirror's positions; allow its user to READ the topic, and groups that begin "
+          "the target does not take the mirror's checkpoints; allow its user to READ the topic, and groups that begin "
           "with slipstream-mirror-");
     writer_.Begin(producer);
     co_return absl::OkStatus();
@@ -238,20 +238,20 @@ asio::awaitable<absl::Status> KeyRepair::WaitWhileHeld(TopicPartition name, std:
 }
 
 asio::awaitable<absl::Status> KeyRepair::List(TopicPartition source, TopicPartition target, const StaleKeySink& sink) {
-  absl::Status result = co_await control_.notes().ReadIfDue();
-  const PositionNote* const note = control_.notes().store().Find(target);
+  absl::Status result = co_await control_.checkpoints().ReadIfDue();
+  const MirrorCheckpoint* const checkpoint = control_.checkpoints().store().Find(target);
   if (result.ok()) result = co_await keys_.CheckTopics(source, target);
   if (!result.ok()) co_return AsRefusedRepair(source, result);
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await keys_.target().EndOf(target));
   if (end == Offset{0}) co_return absl::OkStatus();
   // With swapped clusters the list would have all the keys that the real copy lacks.
-  if (note == nullptr ||
-      AreDifferentTopics(note->target_topic_id, clusters_.TopicIdAtTarget(target).value_or(Uuid{})) ||
-      AreDifferentTopics(note->source_topic_id, clusters_.source().topics.at(source.topic).topic_id))
+  if (checkpoint == nullptr ||
+      AreDifferentTopics(checkpoint->target_topic_id, clusters_.TopicIdAtTarget(target).value_or(Uuid{})) ||
+      AreDifferentTopics(checkpoint->source_topic_id, clusters_.source().topics.at(source.topic).topic_id))
     co_return AsRefusedRepair(source, absl::FailedPreconditionError(
                                           "no mirror has noted that the target has a copy of this topic; check that "
                                           "the clusters are not swapped, and first mirror it without --repair-keys"));
-  StaleKeys::Copy copy{source, target, note->next.source, end, Offset{0}};
+  StaleKeys::Copy copy{source, target, checkpoint->next.source, end, Offset{0}};
   directions_.ChangeNothing();
   result = co_await directions_.Prove(source.topic, target.topic);
   if (!result.ok()) co_return AsRefusedRepair(source, result);

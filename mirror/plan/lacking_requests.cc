@@ -41,7 +41,7 @@ constexpr NeededRequest kNeededRequests[] = {
     {ClusterUse::kMirrorTarget, ApiKey::kDeleteRecords, 0, "0.11", Health::kOk,
      "mirror --follow-deletes cannot delete records here"},
     {ClusterUse::kMirrorTarget, ApiKey::kOffsetCommit, 2, "0.9", Health::kWarning,
-     "mirror cannot store its positions or the offsets of consumer groups here"},
+     "mirror cannot store its checkpoints or the offsets of consumer groups here"},
     {ClusterUse::kMirrorTarget, ApiKey::kJoinGroup, 2, "0.11", Health::kWarning,
      "several mirrors cannot share the copying to here"},
     {ClusterUse::kMirrorTarget, ApiKey::kCreateAcls, 1, "2.0", Health::kOk, "mirror cannot create ACLs here"},

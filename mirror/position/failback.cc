@@ -13,10 +13,10 @@
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "log/trouble.h"
+#include "mirror/position/failback_position.h"
 #include "mirror/position/link_origin.h"
 #include "mirror/position/open_question.h"
 #include "mirror/position/same_offsets.h"
-#include "mirror/position/way_back.h"
 #include "mirror/topics/setting_changes.h"
 
 namespace slipstream {
@@ -48,16 +48,16 @@ Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClu
       readers_(readers),
       notice_(notice),
       source_(owner, config.source.client, clusters.source(), "source"),
-      opposite_positions_(owner, config.source, clusters.target(), clusters.source(), no_notice_),
+      opposite_checkpoints_(owner, config.source, clusters.target(), clusters.source(), no_notice_),
       read_ended_(owner.io().get_executor()),
       uncopied_(config.uncopied_dir) {}
 
-asio::awaitable<absl::Status> Failback::ReadOppositeNotes() {
+asio::awaitable<absl::Status> Failback::ReadOppositeCheckpoints() {
   if (std::exchange(is_reading_, true)) {
     co_await read_ended_.Wait();
     co_return opposite_read_;
   }
-  opposite_read_ = co_await opposite_positions_.Read();
+  opposite_read_ = co_await opposite_checkpoints_.Read();
   is_reading_ = false;
   read_ended_.NotifyAll();
   co_return opposite_read_;
@@ -76,14 +76,14 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(
   const TopicPartition from = partition.source, to = partition.target;
   const Uuid source_id = partition.source_topic_id, target_id = partition.target_topic_id.value_or(Uuid{});
   if (config_.names.GetsPrefix(from.topic)) co_return std::nullopt;
-  if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeNotes());
-  const PositionNote* const there = opposite_positions_.Find(from);
+  if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
+  const MirrorCheckpoint* const there = opposite_checkpoints_.Find(from);
   // Of both directions, the one that was copied last has the later offsets.
   if (there == nullptr || there->next.target <= noted || AreDifferentTopics(there->target_topic_id, source_id) ||
       AreDifferentTopics(there->source_topic_id, target_id))
     co_return std::nullopt;
   absl::StatusOr<std::optional<MirrorPosition>> back =
-      co_await FindWayBack(readers_.source, from, readers_.target, to, *there);
+      co_await FindFailbackPosition(readers_.source, from, readers_.target, to, *there);
   if (!back.ok()) ReportWait(from, back.status());
   co_return back;
 }

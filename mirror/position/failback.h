@@ -9,8 +9,8 @@
 #include "fetcher/client/partition_reader.h"
 #include "mirror/mirror_clusters.h"
 #include "mirror/mirrored_partition.h"
+#include "mirror/position/checkpoint_store.h"
 #include "mirror/position/mirror_position.h"
-#include "mirror/position/position_store.h"
 #include "mirror/position/uncopied_records.h"
 #include "session/admin/admin.h"
 
@@ -27,18 +27,18 @@ class Failback {
   Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
            const MirrorNotices& notice);
 
-  // `noted`: the source offset in this direction's note; -1: there is none. Returns nullopt unless a mirror in the
-  // other direction has copied the partition later.
+  // `noted`: the source offset in this direction's checkpoint; -1: there is none. Returns nullopt unless a mirror in
+  // the other direction has copied the partition later.
   asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUp(const MirroredPartition& partition,
                                                                         Offset noted);
   // Returns nullopt unless both logs have the same batches at the same offsets, as after a link.
   asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUpAfterLink(const MirroredPartition& partition);
   // Stores the records that only the target has. Nothing may be copied after them before.
   asio::awaitable<absl::Status> KeepUncopied(const MirroredPartition& partition, MirrorPosition position);
-  bool lacks_notes() const { return opposite_positions_.is_refused(); }
+  bool lacks_checkpoints() const { return opposite_checkpoints_.is_refused(); }
 
  private:
-  asio::awaitable<absl::Status> ReadOppositeNotes();                          // calls that overlap share one read
+  asio::awaitable<absl::Status> ReadOppositeCheckpoints();                    // calls that overlap share one read
   asio::awaitable<bool> MayBeCompacted(std::string topic);                    // of the source; true if it does not say
   void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once
 
@@ -49,7 +49,7 @@ class Failback {
   const MirrorNotices no_notice_ = [](const FollowNotice&) {};
   Admin source_;
   std::map<std::string, bool> are_compacted_;  // the source's topics
-  PositionStore opposite_positions_;  // those of a mirror from the target to the source, which lie in the source
+  CheckpointStore opposite_checkpoints_;  // those of a mirror from the target to the source, which lie in the source
   absl::Status opposite_read_ = absl::UnavailableError("they were not read yet");  // the result of the last read
   bool is_reading_ = false;
   AsyncEvent read_ended_;

@@ -1,4 +1,4 @@
-// Keeps a mirror's key marks in the target, like its notes: as metadata of committed offsets.
+// Keeps a mirror's key marks in the target, like its checkpoints: as metadata of committed offsets.
 #pragma once
 
 #include <map>

@@ -8,7 +8,7 @@
 
 #include "log/offset.h"
 #include "log/record_batch.h"
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 
 namespace slipstream {
 
@@ -21,7 +21,7 @@ enum class OpenQuestion : uint8_t {
   kSourceLostRecords,   // which were copied already
   kOthersWrote,         // to the target's partition
   kTargetLacksRecords,  // before others that were copied
-  kAhead,               // on the way back after a failover: the target has records that were never copied
+  kAhead,               // in a failback: the target has records that were never copied
 };
 
 // Why the position of a partition has to be found again.
@@ -31,7 +31,7 @@ struct LostPosition {
   Offset lost_from;                             // with it: where the source's log differs from the copy; -1: unknown
   bool must_compare = false;                    // last records, even if the topic ids agree
   bool must_jump = false;                       // the target has forgotten the producer
-  bool is_fenced = false;                       // another mirror has copied since, and has written a newer note
+  bool is_fenced = false;                       // another mirror has copied since, and has written a newer checkpoint
   bool has_batches_in_doubt = false;            // they were sent, and may lie anywhere in the target's log
 };
 
@@ -57,12 +57,12 @@ struct MirrorPosition {
   bool is_empty = false;  // the target has no records, and all of the source's are copied
   bool has_gap = false;   // the source has deleted the records before source_next, perhaps before they were copied,
   Offset gap_start;       // from here on; -1: unknown
-  // The note's older pairs say nothing about offsets between them and this place.
+  // The checkpoint's older pairs say nothing about offsets between them and this place.
   bool breaks_pairs = false;
   // Consumers may see records twice: the source has deleted some that had to be counted, so the place may be too early.
   bool may_double = false;
   int64_t doubled = 0;  // records that the target has twice, because its leader had forgotten who writes them
-  int64_t foreign = 0;  // records of others after the note; after comparing compacted logs, 1 if the last is unknown
+  int64_t foreign = 0;  // others' records after the checkpoint; if compacted logs were compared, 1 for an unknown last
   int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
   Offset ahead_from;    // with kAhead: where the target's own records begin
   // With kAhead, after a link.

@@ -67,18 +67,20 @@ asio::awaitable<absl::StatusOr<bool>> EndAlike(PartitionReader& source, TopicPar
   co_return CompareContents(there, here) != Sameness::kDifferent;
 }
 
-MirrorPosition AtNote(const PositionNote& note) {
-  return {.source_next = note.next.source,
-          .last_epoch = note.last_epoch,
-          .target_end = note.next.target,
-          .producer = note.producer};
+MirrorPosition AtCheckpoint(const MirrorCheckpoint& checkpoint) {
+  return {.source_next = checkpoint.next.source,
+          .last_epoch = checkpoint.last_epoch,
+          .target_end = checkpoint.next.target,
+          .producer = checkpoint.producer};
 }
 
-// Returns up to where the source's batches prove that it has the history that the note knows: to its last batch of a
-// noted leader epoch. For sources that do not tell where epochs end. Stops reading once the result reaches `enough`.
+// Returns up to where the source's batches prove that it has the history that the checkpoint knows: to its last batch
+// of a noted leader epoch. For sources that do not tell where epochs end. Stops reading once the result reaches
+// `enough`.
 asio::awaitable<absl::StatusOr<Offset>> ReadToEndOfNotedEpochs(PartitionReader& source, TopicPartition partition,
-                                                               const PositionNote& note, Offset start, Offset enough) {
-  const LeaderEpoch newest = std::max(note.last_epoch, note.read_epoch);
+                                                               const MirrorCheckpoint& checkpoint, Offset start,
+                                                               Offset enough) {
+  const LeaderEpoch newest = std::max(checkpoint.last_epoch, checkpoint.read_epoch);
   if (newest < LeaderEpoch{0}) co_return start;
   SLIP_CO_ASSIGN_OR_RETURN(const Offset log_start, co_await source.StartOf(partition));
   CommittedBatches batches(source, std::move(partition), std::max(start, log_start));
@@ -88,7 +90,7 @@ asio::awaitable<absl::StatusOr<Offset>> ReadToEndOfNotedEpochs(PartitionReader& 
     if (batch == nullptr) break;
     const LeaderEpoch epoch = batch->view.partition_leader_epoch();
     if (epoch > newest) break;
-    if (epoch >= LeaderEpoch{0} && (epoch == note.last_epoch || epoch == note.read_epoch))
+    if (epoch >= LeaderEpoch{0} && (epoch == checkpoint.last_epoch || epoch == checkpoint.read_epoch))
       proved = batch->view.next_offset();
   }
   co_return proved;
@@ -114,33 +116,36 @@ int64_t CountLostBefore(Offset end, const ProducerStamp& next) {
   return next.producer_id < 0 ? 0 : std::max<int64_t>(0, next.base_sequence - end.value);
 }
 
-CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next) {
-  const int64_t more = end - note.next.target;
-  if (end <= Offset{0} && more < 0) return {SinceNote::kNoLongerCounts};  // a new topic, or one that lost everything
-  if (next && next->producer_id >= 0 && next->producer_id == note.producer.producer_id) {
+CopiedSince CompareWithCheckpoint(const MirrorCheckpoint& checkpoint, Offset end,
+                                  const std::optional<ProducerStamp>& next) {
+  const int64_t more = end - checkpoint.next.target;
+  if (end <= Offset{0} && more < 0)
+    return {SinceCheckpoint::kNoLongerCounts};  // a new topic, or one that lost everything
+  if (next && next->producer_id >= 0 && next->producer_id == checkpoint.producer.producer_id) {
     // Also where the ends agree: as many records as a log has lost may have come after them.
-    if (next->producer_epoch == note.producer.producer_epoch) {
-      const int64_t sent = SequencesBetween(note.producer.base_sequence, next->base_sequence, more);
-      if (sent > more) return {SinceNote::kLacksRecords, sent};
+    if (next->producer_epoch == checkpoint.producer.producer_epoch) {
+      const int64_t sent = SequencesBetween(checkpoint.producer.base_sequence, next->base_sequence, more);
+      if (sent > more) return {SinceCheckpoint::kLacksRecords, sent};
     } else if (CountLostBefore(end, *next) > 0) {
-      return {SinceNote::kLacksRecords, 0};
+      return {SinceCheckpoint::kLacksRecords, 0};
     }
   }
-  if (more == 0) return {SinceNote::kCopied, 0};
-  if (!next) return more > 0 ? CopiedSince{SinceNote::kCopied, more} : CopiedSince{SinceNote::kLostEnd};
-  if (next->producer_id != note.producer.producer_id || next->producer_id < 0)
-    return {more > 0 ? SinceNote::kOthersWrote : SinceNote::kNoLongerCounts};
-  if (next->producer_epoch > note.producer.producer_epoch) return {SinceNote::kNoLongerCounts};
-  if (next->producer_epoch < note.producer.producer_epoch)
-    return {more < 0 ? SinceNote::kLostEnd : SinceNote::kJumpNotBegun};
-  const int64_t copied = SequencesBetween(note.producer.base_sequence, next->base_sequence, more);
-  if (copied == more) return more < 0 ? CopiedSince{SinceNote::kLostEnd} : CopiedSince{SinceNote::kCopied, copied};
-  return {copied < 0 ? SinceNote::kNoLongerCounts : SinceNote::kHasMore, copied};
+  if (more == 0) return {SinceCheckpoint::kCopied, 0};
+  if (!next) return more > 0 ? CopiedSince{SinceCheckpoint::kCopied, more} : CopiedSince{SinceCheckpoint::kLostEnd};
+  if (next->producer_id != checkpoint.producer.producer_id || next->producer_id < 0)
+    return {more > 0 ? SinceCheckpoint::kOthersWrote : SinceCheckpoint::kNoLongerCounts};
+  if (next->producer_epoch > checkpoint.producer.producer_epoch) return {SinceCheckpoint::kNoLongerCounts};
+  if (next->producer_epoch < checkpoint.producer.producer_epoch)
+    return {more < 0 ? SinceCheckpoint::kLostEnd : SinceCheckpoint::kJumpNotBegun};
+  const int64_t copied = SequencesBetween(checkpoint.producer.base_sequence, next->base_sequence, more);
+  if (copied == more)
+    return more < 0 ? CopiedSince{SinceCheckpoint::kLostEnd} : CopiedSince{SinceCheckpoint::kCopied, copied};
+  return {copied < 0 ? SinceCheckpoint::kNoLongerCounts : SinceCheckpoint::kHasMore, copied};
 }
 
-std::optional<OlderPlace> FindOlderPlace(const PositionNote& note, Offset end) {
-  OffsetPair later = note.next;
-  for (const OffsetPair& pair : note.older) {
+std::optional<OlderPlace> FindOlderPlace(const MirrorCheckpoint& checkpoint, Offset end) {
+  OffsetPair later = checkpoint.next;
+  for (const OffsetPair& pair : checkpoint.older) {
     if (pair.target <= end) return OlderPlace{pair, later.source - pair.source == later.target - pair.target};
     later = pair;
   }
@@ -179,12 +184,12 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
   co_return place;
 }
 
-std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const EndsOfBothLogs& ends) {
-  if (ends.target_end != note.next.target || ends.source_end < note.next.source) return std::nullopt;
-  MirrorPosition position = AtNote(note);
-  if (ends.source_start > note.next.source) {
+std::optional<MirrorPosition> PositionFromEnds(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends) {
+  if (ends.target_end != checkpoint.next.target || ends.source_end < checkpoint.next.source) return std::nullopt;
+  MirrorPosition position = AtCheckpoint(checkpoint);
+  if (ends.source_start > checkpoint.next.source) {
     position.has_gap = position.is_jump = true;
-    position.gap_start = note.next.source;
+    position.gap_start = checkpoint.next.source;
     position.source_next = ends.source_start;
     position.last_epoch = LeaderEpoch{-1};
   }
@@ -193,28 +198,28 @@ std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const E
 
 namespace {
 
-// A count of the records after the note that runs beside the questions about the source's end.
+// A count of the records after the checkpoint that runs beside the questions about the source's end.
 struct EarlyCount {
   explicit EarlyCount(asio::io_context& io) : task(io) {}
   TaskGroup task;
   absl::StatusOr<CountedPlace> place;
 };
 
-// `next`: as for CompareWithNote. `early`: nullptr unless that returns kCopied.
+// `next`: as for CompareWithCheckpoint. `early`: nullptr unless that returns kCopied.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd(
     PartitionReader& source, const TopicPartition& from, PartitionReader& target, const TopicPartition& to,
-    const PositionNote& note, Offset target_end, std::optional<ProducerStamp> next, EarlyCount* early) {
-  MirrorPosition position = AtNote(note);
+    const MirrorCheckpoint& checkpoint, Offset target_end, std::optional<ProducerStamp> next, EarlyCount* early) {
+  MirrorPosition position = AtCheckpoint(checkpoint);
   position.target_end = target_end;
-  OffsetPair counted_from = note.next;
-  CopiedSince since = CompareWithNote(note, target_end, next);
+  OffsetPair counted_from = checkpoint.next;
+  CopiedSince since = CompareWithCheckpoint(checkpoint, target_end, next);
   switch (since.what) {
-    case SinceNote::kCopied:
-      position.producer.base_sequence = SequenceAfter(note.producer.base_sequence, since.count);
+    case SinceCheckpoint::kCopied:
+      position.producer.base_sequence = SequenceAfter(checkpoint.producer.base_sequence, since.count);
       break;
-    case SinceNote::kJumpNotBegun: co_return std::nullopt;  // an earlier release may have copied them since
-    case SinceNote::kLostEnd: {
-      const std::optional<OlderPlace> older = FindOlderPlace(note, target_end);
+    case SinceCheckpoint::kJumpNotBegun: co_return std::nullopt;  // an earlier release may have copied them since
+    case SinceCheckpoint::kLostEnd: {
+      const std::optional<OlderPlace> older = FindOlderPlace(checkpoint, target_end);
       if (!older) co_return std::nullopt;
       counted_from = older->from;
       since.count = target_end - counted_from.target;
@@ -227,38 +232,39 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
       }
       break;
     }
-    case SinceNote::kHasMore:  // mostly a batch that was written twice, by a leader that had forgotten the producer
-    case SinceNote::kOthersWrote: {
-      const absl::StatusOr<Writers> since_note =
-          co_await ReadWriters(target, to, note.next.target, target_end, note.producer.producer_id);
-      if (!since_note.ok()) co_return since_note.status();
-      position.foreign = since_note->others_records;
+    case SinceCheckpoint::kHasMore:  // mostly a batch written twice, by a leader that had forgotten the producer
+    case SinceCheckpoint::kOthersWrote: {
+      const absl::StatusOr<Writers> since_checkpoint =
+          co_await ReadWriters(target, to, checkpoint.next.target, target_end, checkpoint.producer.producer_id);
+      if (!since_checkpoint.ok()) co_return since_checkpoint.status();
+      position.foreign = since_checkpoint->others_records;
       if (position.foreign > 0) position.question = OpenQuestion::kOthersWrote;
-      position.has_own_behind = since.what == SinceNote::kHasMore;
-      since.count = since_note->next_own
-                        ? std::max<int64_t>(0, SequencesBetween(note.producer.base_sequence, *since_note->next_own, 0))
+      position.has_own_behind = since.what == SinceCheckpoint::kHasMore;
+      since.count = since_checkpoint->next_own
+                        ? std::max<int64_t>(
+                              0, SequencesBetween(checkpoint.producer.base_sequence, *since_checkpoint->next_own, 0))
                         : 0;
       position.is_jump = true;
       position.breaks_pairs = true;
-      position.doubled = target_end - note.next.target - since.count - since_note->others_offsets;
+      position.doubled = target_end - checkpoint.next.target - since.count - since_checkpoint->others_offsets;
       break;
     }
-    case SinceNote::kLacksRecords:
+    case SinceCheckpoint::kLacksRecords:
       position.question = OpenQuestion::kTargetLacksRecords;
-      if (next && next->producer_epoch >= note.producer.producer_epoch) position.producer = *next;
-      position.lacking = std::max<int64_t>(1, note.next.target + since.count - target_end);
+      if (next && next->producer_epoch >= checkpoint.producer.producer_epoch) position.producer = *next;
+      position.lacking = std::max<int64_t>(1, checkpoint.next.target + since.count - target_end);
       break;
-    case SinceNote::kNoLongerCounts: co_return std::nullopt;
+    case SinceCheckpoint::kNoLongerCounts: co_return std::nullopt;
   }
   // Fails while a new leader's high watermark lags: then the records to count may lie above it.
   const absl::StatusOr<Offset> source_end = co_await source.EndOf(from, counted_from.source + since.count);
   if (!source_end.ok()) co_return source_end.status();
   Offset alike_to = counted_from.source;  // if the source has lost records that were copied
   bool tells_epoch_ends = false;
-  if (since.count > 0 && note.last_epoch >= LeaderEpoch{0}) {
-    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.last_epoch);
+  if (since.count > 0 && checkpoint.last_epoch >= LeaderEpoch{0}) {
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, checkpoint.last_epoch);
     if (!end.ok()) co_return end.status();
-    if (*end && (*end)->end_offset < note.next.source) {
+    if (*end && (*end)->end_offset < checkpoint.next.source) {
       position.question = OpenQuestion::kSourceLostRecords;
       position.source_next = (*end)->end_offset;
       co_return position;
@@ -266,11 +272,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
     tells_epoch_ends = end->has_value();
     if (*end) alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
   }
-  if (since.count > 0 && note.read_epoch > note.last_epoch) {
-    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.read_epoch);
+  if (since.count > 0 && checkpoint.read_epoch > checkpoint.last_epoch) {
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, checkpoint.read_epoch);
     if (!end.ok()) co_return end.status();
     tells_epoch_ends = end->has_value();
-    if (*end && (*end)->leader_epoch == note.read_epoch)
+    if (*end && (*end)->leader_epoch == checkpoint.read_epoch)
       alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
   }
   if (since.count > 0) {
@@ -289,7 +295,8 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
     }
     if (!place.ok()) co_return place.status();
     if (!tells_epoch_ends && !place->is_exact) {
-      SLIP_CO_ASSIGN_OR_RETURN(alike_to, co_await ReadToEndOfNotedEpochs(source, from, note, alike_to, place->next));
+      SLIP_CO_ASSIGN_OR_RETURN(alike_to,
+                               co_await ReadToEndOfNotedEpochs(source, from, checkpoint, alike_to, place->next));
     }
     position.source_next = place->next;
     position.last_epoch = place->last_epoch;
@@ -302,7 +309,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
       const absl::StatusOr<Offset> first = co_await source.StartOf(from);
       if (!first.ok()) co_return first.status();
       const Offset certain = std::max(alike_to, *first);
-      if (note.read_epoch >= LeaderEpoch{0} && certain < place->next) {
+      if (checkpoint.read_epoch >= LeaderEpoch{0} && certain < place->next) {
         position.source_next = certain;
         position.last_epoch = LeaderEpoch{-1};
         position.may_double = true;
@@ -336,54 +343,55 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
                                                                                  TopicPartition from,
                                                                                  PartitionReader& target,
-                                                                                 TopicPartition to, PositionNote note) {
+                                                                                 TopicPartition to,
+                                                                                 MirrorCheckpoint checkpoint) {
   const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
   if (!target_end.ok()) co_return target_end.status();
   std::optional<ProducerStamp> next;
   if (*target_end > Offset{0}) {
     const absl::StatusOr<std::optional<ProducerStamp>> read = co_await ReadNextProducer(target, to, *target_end);
     // Where the ends agree, a mirror resumes even if it may not read the target.
-    if (!read.ok() && (*target_end != note.next.target || IsRetriable(read.status()))) co_return read.status();
+    if (!read.ok() && (*target_end != checkpoint.next.target || IsRetriable(read.status()))) co_return read.status();
     if (read.ok()) next = *read;
   }
-  co_return co_await FindPositionOfEnd(source, from, target, to, note, *target_end, next, /*early=*/nullptr);
+  co_return co_await FindPositionOfEnd(source, from, target, to, checkpoint, *target_end, next, /*early=*/nullptr);
 }
 
-bool LooksLikeOutdatedNote(const PositionNote& note, const EndsOfBothLogs& ends) {
+bool LooksLikeOutdatedCheckpoint(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends) {
   constexpr int64_t kRecordsMax = 1'000;  // they are counted for nothing if others have written them
-  const int64_t more = ends.target_end - note.next.target;
-  return note.producer.producer_id >= 0 && more > 0 && more <= kRecordsMax && ends.source_start <= note.next.source &&
-         ends.source_end - note.next.source >= more;
+  const int64_t more = ends.target_end - checkpoint.next.target;
+  return checkpoint.producer.producer_id >= 0 && more > 0 && more <= kRecordsMax &&
+         ends.source_start <= checkpoint.next.source && ends.source_end - checkpoint.next.source >= more;
 }
 
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedNote(
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedCheckpoint(
     asio::io_context& io, PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to,
-    PositionNote note, EndsOfBothLogs ends) {
+    MirrorCheckpoint checkpoint, EndsOfBothLogs ends) {
   absl::StatusOr<Offset> end_now;
   absl::StatusOr<std::optional<ProducerStamp>> next;
   const auto ask_end = [&]() -> asio::awaitable<void> { end_now = co_await target.ReplicatedEndOf(to); };
   const auto read_next = [&]() -> asio::awaitable<void> {
     next = co_await ReadNextProducer(target, to, ends.target_end);
   };
-  const int64_t more = ends.target_end - note.next.target;
+  const int64_t more = ends.target_end - checkpoint.next.target;
   EarlyCount early(io);
   const auto count = [&]() -> asio::awaitable<void> {
-    early.place = co_await CountCopied(source, from, note.next.source, more);
+    early.place = co_await CountCopied(source, from, checkpoint.next.source, more);
   };
   early.task.Spawn(count());
   TaskGroup checks(io);
   checks.Spawn(ask_end());
   checks.Spawn(read_next());
-  ProducerStamp expected = note.producer;
+  ProducerStamp expected = checkpoint.producer;
   expected.base_sequence = SequenceAfter(expected.base_sequence, more);
   const absl::StatusOr<std::optional<MirrorPosition>> position =
-      co_await FindPositionOfEnd(source, from, target, to, note, ends.target_end, expected, &early);
+      co_await FindPositionOfEnd(source, from, target, to, checkpoint, ends.target_end, expected, &early);
   co_await early.task.WaitForAll();
   co_await checks.WaitForAll();
   if (!end_now.ok()) co_return end_now.status();
   if (*end_now != ends.target_end) co_return std::nullopt;
   if (!next.ok()) co_return next.status();
-  if (CompareWithNote(note, *end_now, *next).what != SinceNote::kCopied) co_return std::nullopt;
+  if (CompareWithCheckpoint(checkpoint, *end_now, *next).what != SinceCheckpoint::kCopied) co_return std::nullopt;
   co_return position;
 }
 

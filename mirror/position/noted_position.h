@@ -1,5 +1,5 @@
-// Finds where the copy of a partition continues, from the note that a mirror has left. The header of the target's last
-// batch tells how many records were copied after the note, and they are counted in the source.
+// Finds where the copy of a partition continues, from the checkpoint that a mirror has left. The header of the target's
+// last batch tells how many records were copied after the checkpoint, and they are counted in the source.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "mirror/position/mirror_position.h"
-#include "mirror/position/position_note.h"
 
 namespace slipstream {
 
@@ -20,30 +20,31 @@ asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(P
 // offset, which neither retention nor compaction gives back. Pure.
 int64_t CountLostBefore(Offset end, const ProducerStamp& next);
 
-// What the target's log has behind the note.
-enum class SinceNote : uint8_t {
+// What the target's log has behind the checkpoint.
+enum class SinceCheckpoint : uint8_t {
   kCopied,         // `count` records, copied one after the other; 0: none
-  kLostEnd,        // the log ends before the place of the note
-  kJumpNotBegun,   // records that were sent before the note; none after it
+  kLostEnd,        // the log ends before the place of the checkpoint
+  kJumpNotBegun,   // records that were sent before the checkpoint; none after it
   kHasMore,        // `count` copied records, and others
   kLacksRecords,   // fewer records than were copied
   kOthersWrote,    // the last batch is somebody else's; consumers may not see it, if it was aborted
   kNoLongerCounts  // the copy has jumped since, or the topic is a new one
 };
 struct CopiedSince {
-  SinceNote what;
+  SinceCheckpoint what;
   int64_t count = 0;
 };
 // `end`: of the target's log. `next`: who wrote its last batch, with the sequence after it; nullopt: no batch is left.
 // Pure.
-CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next);
+CopiedSince CompareWithCheckpoint(const MirrorCheckpoint& checkpoint, Offset end,
+                                  const std::optional<ProducerStamp>& next);
 
 // The last known pair at or before `end`, an offset of the target. Pure.
 struct OlderPlace {
   OffsetPair from;
   bool is_exact = false;  // both logs run equally from there to the next known pair
 };
-std::optional<OlderPlace> FindOlderPlace(const PositionNote& note, Offset end);
+std::optional<OlderPlace> FindOlderPlace(const MirrorCheckpoint& checkpoint, Offset end);
 
 // A place in the source, behind a number of copied records.
 struct CountedPlace {
@@ -57,26 +58,27 @@ struct CountedPlace {
 asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& source, TopicPartition partition,
                                                           Offset start, int64_t count);
 
-// The ends of both logs, for a partition with a note.
+// The ends of both logs, for a partition with a checkpoint.
 struct EndsOfBothLogs {
   Offset source_start, source_end;
   Offset target_end;  // all in-sync replicas have it
 };
 // Returns the position if it follows from the ends alone, without reading a record; nullopt: see FindNotedPosition.
-std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const EndsOfBothLogs& ends);
-// nullopt: the note does not count, so the logs have to be compared.
+std::optional<MirrorPosition> PositionFromEnds(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends);
+// nullopt: the checkpoint does not count, so the logs have to be compared.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
                                                                                  TopicPartition from,
                                                                                  PartitionReader& target,
-                                                                                 TopicPartition to, PositionNote note);
+                                                                                 TopicPartition to,
+                                                                                 MirrorCheckpoint checkpoint);
 
-// Returns true if `ends` look as after a kill: the target has a few records more than the note says. Pure.
-bool LooksLikeOutdatedNote(const PositionNote& note, const EndsOfBothLogs& ends);
+// Returns true if `ends` look as after a kill: the target has a few records more than the checkpoint says. Pure.
+bool LooksLikeOutdatedCheckpoint(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends);
 // Returns what FindNotedPosition does, in fewer round trips: it counts in the source while it checks that the target
 // still ends as in `ends`, with the noted producer's records. nullopt: it does not, so call FindNotedPosition.
-// REQUIRES: LooksLikeOutdatedNote(note, ends), and the target's end in `ends` was read before this call.
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedNote(
+// REQUIRES: LooksLikeOutdatedCheckpoint(checkpoint, ends), and the target's end in `ends` was read before this call.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedCheckpoint(
     asio::io_context& io, PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to,
-    PositionNote note, EndsOfBothLogs ends);
+    MirrorCheckpoint checkpoint, EndsOfBothLogs ends);
 
 }  // namespace slipstream

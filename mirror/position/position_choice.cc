@@ -13,31 +13,31 @@ namespace {
 // A guess at where the copy ends.
 struct CopyEnd {
   MirrorPosition position;
-  bool follows_note = false;
-  bool is_way_back = false;
+  bool follows_checkpoint = false;
+  bool is_failback = false;
 };
 
 // Returns false if MirrorMaker 2 or an earlier release may have copied more, with a producer of its own.
 bool IsSure(const CopyEnd& end) {
-  if (end.follows_note) return end.position.question != OpenQuestion::kOthersWrote || end.position.has_own_behind;
+  if (end.follows_checkpoint) return end.position.question != OpenQuestion::kOthersWrote || end.position.has_own_behind;
   // Applications may have produced the target's last records again, which would pass for their copies.
   if (end.position.has_own_end) return true;
-  // In a failback without a gap the notes are sufficient. Batches may be equal at the logs' beginning by chance.
-  return end.position.question != OpenQuestion::kAhead || (end.is_way_back && !end.position.has_gap);
+  // In a failback without a gap the checkpoints are sufficient. Batches may be equal at the logs' beginning by chance.
+  return end.position.question != OpenQuestion::kAhead || (end.is_failback && !end.position.has_gap);
 }
 
 // Returns true if comparing the records has shown where the copy ends, and `end` was only a guess.
 bool IsBetter(const MirrorPosition& compared, const CopyEnd& end) {
   if (compared.question != OpenQuestion::kNone) return false;
-  // Others have written after the note. They were a mirror only if the source has their last record.
-  if (end.follows_note) return !compared.has_gap && compared.foreign == 0;
+  // Others have written after the checkpoint. They were a mirror only if the source has their last record.
+  if (end.follows_checkpoint) return !compared.has_gap && compared.foreign == 0;
   // The target's own records may repeat those before the common end.
   return !compared.has_gap && !compared.is_jump && !compared.is_empty &&
          compared.source_next > end.position.source_next;
 }
 
-// Returns true if the records after the note end as copies do, but are more than the source has had since. Two mirrors
-// have then written them, each with its own producer id. MirrorMaker 2 mostly has none, and may repeat records.
+// Returns true if the records after the checkpoint end as copies do, but are more than the source has had since. Two
+// mirrors have then written them, each with its own producer id. MirrorMaker 2 mostly has none, and may repeat records.
 bool IsCopiedTwice(const MirrorPosition& compared, const MirrorPosition& noted) {
   const bool is_exact =
       compared.question == OpenQuestion::kNone && !compared.has_gap && !compared.is_jump && !compared.is_empty;
@@ -46,15 +46,16 @@ bool IsCopiedTwice(const MirrorPosition& compared, const MirrorPosition& noted) 
          noted.foreign > std::max<int64_t>(0, compared.source_next - noted_to);
 }
 
-// Takes the way back, else the note, else equal offsets. If that is not sure, a repair or equal records may replace it.
+// Takes the failback, else the checkpoint, else equal offsets. If that is not sure, a repair or equal records
+// may replace it.
 PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
-  if (evidence.lacks(PositionFinding::kWayBack)) return {.needs = PositionFinding::kWayBack};
+  if (evidence.lacks(PositionFinding::kFailback)) return {.needs = PositionFinding::kFailback};
   std::optional<CopyEnd> end;
-  if (evidence.way_back) {
-    end = CopyEnd{.position = *evidence.way_back, .is_way_back = true};
-  } else if (evidence.note) {
+  if (evidence.failback) {
+    end = CopyEnd{.position = *evidence.failback, .is_failback = true};
+  } else if (evidence.checkpoint) {
     if (evidence.lacks(PositionFinding::kNoted)) return {.needs = PositionFinding::kNoted};
-    if (evidence.noted) end = CopyEnd{.position = *evidence.noted, .follows_note = true};
+    if (evidence.noted) end = CopyEnd{.position = *evidence.noted, .follows_checkpoint = true};
   } else {
     if (evidence.lacks(PositionFinding::kSameOffsets)) return {.needs = PositionFinding::kSameOffsets};
     if (evidence.same_offsets) end = CopyEnd{.position = *evidence.same_offsets};
@@ -67,7 +68,7 @@ PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
     if (end && IsCopiedTwice(evidence.compared, end->position)) compared.position.question = OpenQuestion::kOthersWrote;
     if (!end || IsBetter(evidence.compared, *end)) return compared;
   }
-  return {.position = end->position, .follows_note = end->follows_note};
+  return {.position = end->position, .follows_checkpoint = end->follows_checkpoint};
 }
 
 // Asks a question if the source's record before the position is not the copy's last one. Returns what it needs to tell.
@@ -82,7 +83,7 @@ PositionFinding JudgeLastRecords(const PositionEvidence& evidence, PositionChoic
   }
   if (sameness == Sameness::kSame) return PositionFinding::kNone;
   if (evidence.lacks(PositionFinding::kSourceEpoch)) return PositionFinding::kSourceEpoch;
-  const LeaderEpoch epoch = evidence.source_epoch, last_epoch = LastCopiedEpoch(*evidence.note, position);
+  const LeaderEpoch epoch = evidence.source_epoch, last_epoch = LastCopiedEpoch(*evidence.checkpoint, position);
   if (sameness == Sameness::kUnproved && (epoch < LeaderEpoch{0} || epoch >= last_epoch)) {
     choice.is_unproved = position.target_end > Offset{0};
     return PositionFinding::kNone;
@@ -115,7 +116,7 @@ PositionFinding AddKnown(const PositionEvidence& evidence, PositionChoice& choic
   const bool is_before_loss =
       position.question == OpenQuestion::kNone && !position.is_jump && position.source_next < evidence.lost_from;
   if (evidence.question != OpenQuestion::kNone && !is_before_loss) {
-    const bool is_known = choice.follows_note || position.question == OpenQuestion::kNone;
+    const bool is_known = choice.follows_checkpoint || position.question == OpenQuestion::kNone;
     position.question = evidence.question;
     if (evidence.lost_from >= Offset{0})
       position.source_next = is_known ? std::min(position.source_next, evidence.lost_from) : evidence.lost_from;
@@ -171,25 +172,25 @@ absl::Status FollowAnswer(const PositionEvidence& evidence, const StartAt& answe
 
 }  // namespace
 
-LeaderEpoch LastCopiedEpoch(const PositionNote& note, const MirrorPosition& position) {
-  return std::max(note.last_epoch, position.last_epoch);
+LeaderEpoch LastCopiedEpoch(const MirrorCheckpoint& checkpoint, const MirrorPosition& position) {
+  return std::max(checkpoint.last_epoch, position.last_epoch);
 }
 
 absl::StatusOr<PositionChoice> ChoosePosition(const PositionEvidence& evidence) {
   PositionChoice choice = FindCopyEnd(evidence);
-  if (choice.follows_note && evidence.must_compare) choice.needs = JudgeLastRecords(evidence, choice);
+  if (choice.follows_checkpoint && evidence.must_compare) choice.needs = JudgeLastRecords(evidence, choice);
   if (choice.needs == PositionFinding::kNone) choice.needs = AddKnown(evidence, choice);
   if (choice.needs != PositionFinding::kNone) return choice;
 
   MirrorPosition& position = choice.position;
   const bool is_certain = position.question == OpenQuestion::kNone && !position.has_gap &&
                           !(position.is_empty && position.target_end > Offset{0});
-  if (!is_certain && !evidence.are_notes_read && !choice.follows_note)
-    return absl::UnavailableError("the target's notes cannot be read, and the records do not tell the position");
+  if (!is_certain && !evidence.are_checkpoints_read && !choice.follows_checkpoint)
+    return absl::UnavailableError("the target's checkpoints cannot be read, and the records do not tell the position");
   if (position.is_empty && evidence.answers.CannotTellWhereToBegin())
     return absl::FailedPreconditionError(
-        "--start-at needs notes in the target, which refuses them; name the topic, as in --start-at 'TOPIC=end', or "
-        "allow the mirror's user to READ groups there");
+        "--start-at needs checkpoints in the target, which refuses them; name the topic, as in --start-at 'TOPIC=end', "
+        "or allow the mirror's user to READ groups there");
 
   const StartAt* const answer = FindAnswer(evidence.answers, position);
   if (answer == nullptr) return choice;

@@ -26,11 +26,11 @@ bool KeepsRecords(PositionFinding finding) {
 }  // namespace
 
 PositionDecider::PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                                 PositionNotes& notes, const MirrorNotices& notice)
+                                 CheckpointKeeper& checkpoints, const MirrorNotices& notice)
     : tasks_(owner),
       config_(config),
       clusters_(clusters),
-      notes_(notes),
+      checkpoints_(checkpoints),
       notice_(notice),
       readers_{{owner.io(), config.source.client, clusters.source(), "source"},
                {owner.io(), config.target.client, clusters.target(), "target"}},
@@ -44,17 +44,18 @@ PositionDecider::PositionDecider(TaskGroup& owner, const MirrorConfig& config, c
   readers_.target.OnHeldBack(warn);
 }
 
-void PositionDecider::CheckNote(SearchedPartition& searched) {
+void PositionDecider::LoadCheckpoint(SearchedPartition& searched) {
   MirroredPartition& partition = searched.partition;
-  notes_.Load(partition);
-  const PositionNote* const note = notes_.Find(partition);
-  if (note == nullptr) return;
-  if (AreDifferentTopics(note->target_topic_id, partition.target_topic_id.value_or(Uuid{}))) {
-    searched.deleted_copy = *note;
-    return notes_.Discard(partition);
+  checkpoints_.Load(partition);
+  const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition);
+  if (checkpoint == nullptr) return;
+  if (AreDifferentTopics(checkpoint->target_topic_id, partition.target_topic_id.value_or(Uuid{}))) {
+    searched.deleted_copy = *checkpoint;
+    return checkpoints_.Discard(partition);
   }
-  if (AreDifferentTopics(note->source_topic_id, partition.source_topic_id)) searched.question = OpenQuestion::kNewTopic;
-  if (note->source_topic_id.IsZero() || partition.source_topic_id.IsZero()) searched.must_compare = true;
+  if (AreDifferentTopics(checkpoint->source_topic_id, partition.source_topic_id))
+    searched.question = OpenQuestion::kNewTopic;
+  if (checkpoint->source_topic_id.IsZero() || partition.source_topic_id.IsZero()) searched.must_compare = true;
 }
 
 asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::DecideByEnds(
@@ -73,9 +74,9 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
   const PartitionReader::Offsets source_starts = co_await readers_.source.StartsOf(here);
   const PartitionReader::Offsets source_ends = co_await readers_.source.EndsOf(std::move(here));
   co_await target.WaitForAll();
-  // Records without a note may be those of a mirror whose notes somebody has deleted.
+  // Records without a checkpoint may be those of a mirror whose checkpoints somebody has deleted.
   for (const PositionSearch& search : searches)
-    if (notes_.Find(search.of->partition) == nullptr &&
+    if (checkpoints_.Find(search.of->partition) == nullptr &&
         target_ends.at(search.of->partition.target).value_or(Offset{0}) > Offset{0})
       EndFirstStart();
   std::vector<std::optional<MirrorPosition>> positions;
@@ -89,8 +90,8 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
     if (!start.ok() || !end.ok() || !target_end.ok() || search.of->question != OpenQuestion::kNone) continue;
     search.of->ends = EndsOfBothLogs{*start, *end, *target_end};
     if ((search.of->must_compare || search.of->has_batches_in_doubt) && *target_end > Offset{0}) continue;
-    if (const PositionNote* const note = notes_.Find(partition)) {
-      position = PositionFromEnds(*note, *search.of->ends);
+    if (const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition)) {
+      position = PositionFromEnds(*checkpoint, *search.of->ends);
     } else if (*target_end == Offset{0}) {
       const StartAnswers answers = AnswersFor(partition);
       if (answers.ForNewCopy() == nullptr && !answers.CannotTellWhereToBegin())
@@ -104,9 +105,9 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
   MirroredPartition& partition = search.of->partition;
   PositionEvidence evidence;
   evidence.source = partition.source;
-  if (const PositionNote* const note = notes_.Find(partition)) evidence.note = *note;
+  if (const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition)) evidence.checkpoint = *checkpoint;
   const std::optional<EndsOfBothLogs> ends = std::exchange(search.of->ends, std::nullopt);
-  if (evidence.note && ends && LooksLikeOutdatedNote(*evidence.note, *ends)) {
+  if (evidence.checkpoint && ends && LooksLikeOutdatedCheckpoint(*evidence.checkpoint, *ends)) {
     SLIP_CO_RETURN_IF_ERROR(co_await GatherAfterKill(partition, *ends, evidence));
     evidence.must_compare = search.of->must_compare && search.of->question == OpenQuestion::kNone;
   }
@@ -131,24 +132,24 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
                                   " on, as --start-at says"),
              .partitions = {partition.source}});
   if (position.producer.producer_id < 0 && position.target_end > Offset{0})  // its records have expired
-    SLIP_CO_RETURN_IF_ERROR(co_await notes_.RenewProducerIdFor(partition));
+    SLIP_CO_RETURN_IF_ERROR(co_await checkpoints_.RenewProducerIdFor(partition));
   co_return position;
 }
 
 asio::awaitable<absl::Status> PositionDecider::GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
                                                                PositionEvidence& evidence) {
-  absl::StatusOr<std::optional<MirrorPosition>> way_back;
+  absl::StatusOr<std::optional<MirrorPosition>> failback;
   const auto look_up = [&]() -> asio::awaitable<void> {
-    way_back = co_await failback_.LookUp(partition, evidence.note->next.source);
+    failback = co_await failback_.LookUp(partition, evidence.checkpoint->next.source);
   };
   TaskGroup beside(tasks_.io());
   beside.Spawn(look_up());
-  const absl::StatusOr<std::optional<MirrorPosition>> noted = co_await FindPositionAfterOutdatedNote(
-      tasks_.io(), readers_.source, partition.source, readers_.target, partition.target, *evidence.note, ends);
+  const absl::StatusOr<std::optional<MirrorPosition>> noted = co_await FindPositionAfterOutdatedCheckpoint(
+      tasks_.io(), readers_.source, partition.source, readers_.target, partition.target, *evidence.checkpoint, ends);
   co_await beside.WaitForAll();
-  SLIP_CO_ASSIGN_OR_RETURN(evidence.way_back, way_back);
-  evidence.gathered = PositionFinding::kWayBack;
-  if (evidence.way_back) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(evidence.failback, failback);
+  evidence.gathered = PositionFinding::kFailback;
+  if (evidence.failback) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, noted);
   if (evidence.noted) evidence.gathered = PositionFinding::kNoted;
   co_return absl::OkStatus();
@@ -178,16 +179,16 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
   const MirroredPartition& partition = search.of->partition;
   const TopicPartition from = partition.source, to = partition.target;
   PartitionReader &source = readers_.source, &target = readers_.target;
-  const std::optional<PositionNote>& note = evidence.note;
+  const std::optional<MirrorCheckpoint>& checkpoint = evidence.checkpoint;
   switch (choice.needs) {
     case PositionFinding::kNone: break;
-    case PositionFinding::kWayBack: {
-      const Offset noted = note ? note->next.source : Offset{};
-      SLIP_CO_ASSIGN_OR_RETURN(evidence.way_back, co_await failback_.LookUp(partition, noted));
+    case PositionFinding::kFailback: {
+      const Offset noted = checkpoint ? checkpoint->next.source : Offset{};
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.failback, co_await failback_.LookUp(partition, noted));
       break;
     }
     case PositionFinding::kNoted: {
-      SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, co_await FindNotedPosition(source, from, target, to, *note));
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, co_await FindNotedPosition(source, from, target, to, *checkpoint));
       break;
     }
     case PositionFinding::kSameOffsets: {
@@ -197,7 +198,7 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
     case PositionFinding::kRepaired: {
       const std::string copy_id =
           RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, partition.source_topic_id);
-      const ProducerStamp noted = note ? note->producer : ProducerStamp{};
+      const ProducerStamp noted = checkpoint ? checkpoint->producer : ProducerStamp{};
       SLIP_CO_ASSIGN_OR_RETURN(evidence.repaired,
                                co_await FindRepairedPosition(source, from, target, to, copy_id, noted));
       break;
@@ -215,7 +216,7 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
       break;
     }
     case PositionFinding::kEpochEnd: {
-      const LeaderEpoch epoch = LastCopiedEpoch(*note, choice.position);
+      const LeaderEpoch epoch = LastCopiedEpoch(*checkpoint, choice.position);
       SLIP_CO_ASSIGN_OR_RETURN(evidence.epoch_end, co_await source.EndOfEpoch(from, epoch));
       break;
     }
@@ -248,15 +249,15 @@ absl::Status PositionDecider::GatherKnown(PositionSearch search, const PositionC
                                   ": the last copied record cannot be compared with the source's, ",
                                   "so nothing proves that the topic is still the same; copying resumes")});
   if (!search.is_newest()) return absl::UnavailableError("another search has begun");
-  if (!choice.follows_note) notes_.Discard(searched.partition);
+  if (!choice.follows_checkpoint) checkpoints_.Discard(searched.partition);
   evidence.question = searched.question;
   evidence.lost_from = searched.lost_from;
-  // A note that fits was made for the new topic, before the metadata had its id.
-  if (const std::optional<PositionNote>& deleted = searched.deleted_copy;
-      deleted &&
-      CompareWithNote(*deleted, choice.position.target_end, choice.position.producer).what != SinceNote::kCopied)
+  // A checkpoint that fits was made for the new topic, before the metadata had its id.
+  if (const std::optional<MirrorCheckpoint>& deleted = searched.deleted_copy;
+      deleted && CompareWithCheckpoint(*deleted, choice.position.target_end, choice.position.producer).what !=
+                     SinceCheckpoint::kCopied)
     evidence.deleted_copy_of = deleted->producer.producer_id;
-  evidence.are_notes_read = notes_.are_read();
+  evidence.are_checkpoints_read = checkpoints_.are_read();
   evidence.answers = AnswersFor(searched.partition);
   return absl::OkStatus();
 }
@@ -277,7 +278,7 @@ asio::awaitable<absl::StatusOr<AskedOffsets>> PositionDecider::PrepareAnswer(con
 StartAnswers PositionDecider::AnswersFor(const MirroredPartition& partition) const {
   StartAnswers answers{.is_first_start = is_first_start_,
                        .has_copied = partition.copied_to >= Offset{0},
-                       .are_notes_refused = notes_.store().is_refused()};
+                       .are_checkpoints_refused = checkpoints_.store().is_refused()};
   if (const StartAt* const start = FindStart(config_.start_at, partition.source)) answers.start = *start;
   if (const StartAt* const end = FindCommonEnd(config_.start_at, partition.source)) answers.common_end = *end;
   return answers;
@@ -286,7 +287,7 @@ StartAnswers PositionDecider::AnswersFor(const MirroredPartition& partition) con
 std::string PositionDecider::DescribeQuestionOf(const MirroredPartition& partition,
                                                 const MirrorPosition& position) const {
   std::string text = DescribeQuestion(position, partition.source, partition.target, clusters_.target());
-  if (failback_.lacks_notes())
+  if (failback_.lacks_checkpoints())
     text +=
         "; if this is a failback, first allow the mirror's user to DESCRIBE groups that begin "
         "with slipstream-mirror- in the source, and start again";

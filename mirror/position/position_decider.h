@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "mirror/position/checkpoint_keeper.h"
 #include "mirror/position/failback.h"
 #include "mirror/position/noted_position.h"
 #include "mirror/position/position_choice.h"
-#include "mirror/position/position_notes.h"
 #include "mirror/topics/copy_evidence.h"
 
 namespace slipstream {
@@ -27,8 +27,8 @@ struct SearchedPartition {
   Offset lost_from;
   bool must_compare = false;
   bool has_batches_in_doubt = false;
-  std::optional<PositionNote> deleted_copy;  // the note of a copy whose topic was deleted at the target
-  std::optional<EndsOfBothLogs> ends;        // from DecideByEnds, for the next call of Decide
+  std::optional<MirrorCheckpoint> deleted_copy;  // the checkpoint of a copy whose topic was deleted at the target
+  std::optional<EndsOfBothLogs> ends;            // from DecideByEnds, for the next call of Decide
 };
 
 struct PositionSearch {
@@ -41,11 +41,11 @@ struct PositionSearch {
 class PositionDecider {
  public:
   // All outlive this.
-  PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, PositionNotes& notes,
-                  const MirrorNotices& notice);
+  PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
+                  CheckpointKeeper& checkpoints, const MirrorNotices& notice);
 
-  // Loads the partition's note, and compares its topic ids. Call it when a search begins.
-  void CheckNote(SearchedPartition& searched);
+  // Loads the partition's checkpoint, and compares its topic ids. Call it when a search begins.
+  void LoadCheckpoint(SearchedPartition& searched);
   // Decides for most partitions, with two requests to each leader and no record. nullopt: that one needs Decide.
   asio::awaitable<std::vector<std::optional<MirrorPosition>>> DecideByEnds(std::vector<PositionSearch> searches);
   asio::awaitable<absl::StatusOr<MirrorPosition>> Decide(PositionSearch search);
@@ -55,7 +55,7 @@ class PositionDecider {
   void EndFirstStart() { is_first_start_ = false; }
 
  private:
-  // Checks for a failback. If the note is only outdated, it finds the noted position at the same time.
+  // Checks for a failback. If the checkpoint is only outdated, it finds the noted position at the same time.
   asio::awaitable<absl::Status> GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
                                                 PositionEvidence& evidence);
   // Adds the finding that `choice` needs to the evidence.
@@ -65,7 +65,7 @@ class PositionDecider {
                                              PositionEvidence& evidence);
   asio::awaitable<absl::StatusOr<Sameness>> CompareLastRecords(const MirroredPartition& partition,
                                                                const MirrorPosition& position);
-  // Ends the search if a newer one has begun. Otherwise discards a note that does not count any more.
+  // Ends the search if a newer one has begun. Otherwise discards a checkpoint that does not count any more.
   absl::Status GatherKnown(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
   // First keeps the records that only the target has, because the answer lets the mirror write after them.
   asio::awaitable<absl::StatusOr<AskedOffsets>> PrepareAnswer(const MirroredPartition& partition,
@@ -75,7 +75,7 @@ class PositionDecider {
   TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;
-  PositionNotes& notes_;
+  CheckpointKeeper& checkpoints_;
   const MirrorNotices& notice_;
   MirrorReaders readers_;
   Failback failback_;

@@ -7,8 +7,8 @@
 
 #include "fetcher/client/same_topic.h"
 #include "log/topic_partition.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "mirror/position/mirror_position.h"
-#include "mirror/position/position_note.h"
 #include "mirror/start_at.h"
 
 namespace slipstream {
@@ -16,8 +16,8 @@ namespace slipstream {
 // The parts of the evidence, in the order in which they are gathered. Most searches need only a few of them.
 enum class PositionFinding : uint8_t {
   kNone,
-  kWayBack,       // the notes of a mirror in the other direction: see way_back.h
-  kNoted,         // the note of a mirror in this direction: see noted_position.h
+  kFailback,      // the checkpoints of a mirror in the other direction: see failback_position.h
+  kNoted,         // the checkpoint of a mirror in this direction: see noted_position.h
   kSameOffsets,   // batches at equal offsets: see same_offsets.h
   kRepaired,      // the tombstones of a repair: see repair_header.h
   kCompared,      // equal records: see position_finder.h
@@ -33,12 +33,12 @@ struct StartAnswers {
   std::optional<StartAt> start, common_end;  // see FindStart and FindCommonEnd
   bool is_first_start = false;               // no mirror between these clusters has noted anything before
   bool has_copied = false;                   // this run has had a position for the partition
-  bool are_notes_refused = false;            // by the target
+  bool are_checkpoints_refused = false;      // by the target
 
   // Returns where the user wants a new copy to begin; nullptr: where the source begins.
   const StartAt* ForNewCopy() const { return start && (!start->name.empty() || is_first_start) ? &*start : nullptr; }
-  // Without notes each start looks like the first one, and records that came meanwhile would be left out.
-  bool CannotTellWhereToBegin() const { return start && start->name.empty() && are_notes_refused; }
+  // Without checkpoints each start looks like the first one, and records that came meanwhile would be left out.
+  bool CannotTellWhereToBegin() const { return start && start->name.empty() && are_checkpoints_refused; }
 };
 
 struct AskedOffsets {
@@ -48,13 +48,13 @@ struct AskedOffsets {
 
 struct PositionEvidence {
   TopicPartition source;
-  std::optional<PositionNote> note;
+  std::optional<MirrorCheckpoint> checkpoint;
   bool must_compare = false;  // the topic ids do not prove that the source is the same, so last records must
   // The last finding so far. The fields of later ones mean nothing yet.
   PositionFinding gathered = PositionFinding::kNone;
 
   // Where the copy ends by each method; nullopt: the method cannot tell.
-  std::optional<MirrorPosition> way_back, noted, same_offsets, repaired;
+  std::optional<MirrorPosition> failback, noted, same_offsets, repaired;
   MirrorPosition compared;
 
   Sameness last_records = Sameness::kUnproved;
@@ -64,8 +64,8 @@ struct PositionEvidence {
   // kKnown. The first two are as in SearchedPartition.
   OpenQuestion question = OpenQuestion::kNone;
   Offset lost_from;
-  int64_t deleted_copy_of = -1;  // the producer of a deleted topic, if its note does not fit the new one; -1: none
-  bool are_notes_read = false;
+  int64_t deleted_copy_of = -1;  // a deleted topic's producer, if its checkpoint does not fit the new one; -1: none
+  bool are_checkpoints_read = false;
   StartAnswers answers;
 
   AskedOffsets asked;

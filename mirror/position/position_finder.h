@@ -1,4 +1,4 @@
-// Compares the records of two logs, where no note says how their offsets belong together: see noted_position.h.
+// Compares the records of two logs, where no checkpoint says how their offsets belong together: see noted_position.h.
 #pragma once
 
 #include <absl/status/statusor.h>

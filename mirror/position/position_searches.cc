@@ -27,9 +27,10 @@ CopyEvidence EvidenceIn(const MirrorPosition& position) {
 
 }  // namespace
 
-PositionSearches::PositionSearches(TaskGroup& parent, PositionDecider& decider, PositionNotes& notes, Owner& owner)
+PositionSearches::PositionSearches(TaskGroup& parent, PositionDecider& decider, CheckpointKeeper& checkpoints,
+                                   Owner& owner)
     : decider_(decider),
-      notes_(notes),
+      checkpoints_(checkpoints),
       owner_(owner),
       tasks_(parent),
       news_(parent.io().get_executor()),
@@ -83,7 +84,7 @@ asio::awaitable<void> PositionSearches::Run() {
       ++failures_;
       co_await pause_.For(BackoffAfter(failures_, kSearchPause, kSearchPauseMax, kNoJitter));
     } else if (!waiting_.empty()) {
-      if (!notes_.are_read()) co_await ReadNotes();
+      if (!checkpoints_.are_read()) co_await ReadCheckpoints();
       if (tasks_.cancelled() || has_failed_) continue;
       ++running_;
       tasks_.Spawn(DecideByEnds(TakeWaiting()));
@@ -99,13 +100,13 @@ asio::awaitable<void> PositionSearches::Run() {
   co_await tasks_.WaitForAll();
 }
 
-asio::awaitable<void> PositionSearches::ReadNotes() {
-  const absl::Status read = co_await notes_.ReadIfDue();
-  if (!notes_.store().is_known_to_be_empty()) decider_.EndFirstStart();
+asio::awaitable<void> PositionSearches::ReadCheckpoints() {
+  const absl::Status read = co_await checkpoints_.ReadIfDue();
+  if (!checkpoints_.store().is_known_to_be_empty()) decider_.EndFirstStart();
   if (read.ok() || tasks_.cancelled()) co_return;
   for (SearchedPartition* const searched : waiting_)
     if (searched->partition.state() == MirrorState::kFindingPosition) searched->partition.BecomeFindingPosition(read);
-  if (!notes_.HasToDoWithout()) NoteFailure();
+  if (!checkpoints_.HasToDoWithout()) NoteFailure();
 }
 
 std::vector<PositionSearch> PositionSearches::TakeWaiting() {
@@ -116,7 +117,7 @@ std::vector<PositionSearch> PositionSearches::TakeWaiting() {
     const bool is_only_looked_at = std::exchange(searched->is_only_looked_at, false) && !partition.is_copied_here();
     if (!is_only_looked_at && (partition.state() != MirrorState::kFindingPosition || !owner_.MaySearch(partition)))
       continue;
-    decider_.CheckNote(*searched);
+    decider_.LoadCheckpoint(*searched);
     ++searched->running_searches;
     searches.push_back({searched, searched->searches});
   }

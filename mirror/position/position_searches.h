@@ -23,7 +23,7 @@ class PositionSearches {
   };
 
   // All outlive this.
-  PositionSearches(TaskGroup& parent, PositionDecider& decider, PositionNotes& notes, Owner& owner);
+  PositionSearches(TaskGroup& parent, PositionDecider& decider, CheckpointKeeper& checkpoints, Owner& owner);
 
   // Keeps what has happened for the partition's next search.
   void KeepReason(MirroredPartition& partition, const LostPosition& lost);
@@ -44,7 +44,7 @@ class PositionSearches {
 
  private:
   SearchedPartition& Of(MirroredPartition& partition);
-  asio::awaitable<void> ReadNotes();
+  asio::awaitable<void> ReadCheckpoints();
   std::vector<PositionSearch> TakeWaiting();
   asio::awaitable<void> DecideByEnds(std::vector<PositionSearch> searches);
   asio::awaitable<void> Decide(PositionSearch search);
@@ -52,7 +52,7 @@ class PositionSearches {
   void OnProgress();
 
   PositionDecider& decider_;
-  PositionNotes& notes_;
+  CheckpointKeeper& checkpoints_;
   Owner& owner_;
   std::map<TopicPartition, SearchedPartition> partitions_;
   std::vector<SearchedPartition*> waiting_;

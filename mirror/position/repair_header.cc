@@ -73,7 +73,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindRepairedPosit
       batches.VisitRecords([&](const Record& record) { place = ParseRepairHeader(record, copy_id); }));
   if (!place) co_return std::nullopt;
   MirrorPosition position = JumpAfterRepair(place->next.source, place->last_epoch, end, ProducerAfter(last->view));
-  // A later repair may have tombstones on their way, in an epoch below that of its note.
+  // A later repair may have tombstones on their way, in an epoch below that of its checkpoint.
   if (noted.producer_id == position.producer.producer_id)
     position.producer.producer_epoch = std::max(position.producer.producer_epoch, noted.producer_epoch);
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));

@@ -1,5 +1,5 @@
 // The header that each tombstone of a repair carries. It tells the tombstone from a copied record, and says where the
-// copy continues after it, even if the note is older or was deleted.
+// copy continues after it, even if the checkpoint is older or was deleted.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -9,8 +9,8 @@
 
 #include "fetcher/client/partition_reader.h"
 #include "log/record.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "mirror/position/mirror_position.h"
-#include "mirror/position/position_note.h"
 
 namespace slipstream {
 
@@ -37,7 +37,7 @@ MirrorPosition JumpAfterRepair(Offset source_next, LeaderEpoch last_epoch, Offse
                                const ProducerStamp& producer);
 
 // Returns where the copy continues if the target's log ends with a repair; nullopt: it does not, or the source has lost
-// that place. `noted`: the producer of the partition's note; id -1: it has none.
+// that place. `noted`: the producer of the partition's checkpoint; id -1: it has none.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindRepairedPosition(
     PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to, std::string copy_id,
     ProducerStamp noted);

@@ -9,8 +9,8 @@
 #include "fetcher/client/fetched_batches.h"
 #include "log/check.h"
 #include "log/status.h"
+#include "mirror/position/failback_position.h"
 #include "mirror/position/lost_commits.h"
-#include "mirror/position/way_back.h"
 
 namespace slipstream {
 namespace {

@@ -51,19 +51,20 @@ std::vector<TopicFacts> NamedTopics(const MirrorConfig& config) {
   return topics;
 }
 
-CopyNote CopyNoteOf(const PositionNote& note, const std::string& topic, const MirrorConfig& config) {
+CopyNote CopyNoteOf(const MirrorCheckpoint& checkpoint, const std::string& topic, const MirrorConfig& config) {
   CopyNote copy;
-  copy.pairs.reserve(note.older.size() + 1);
-  copy.pairs.push_back({note.next.source, note.next.target});
-  for (const OffsetPair& pair : note.older) copy.pairs.push_back({pair.source, pair.target});
-  copy.sent_to = note.next.target;
-  if (note.last_epoch >= LeaderEpoch{0}) copy.last_epoch = EpochEndOffset{note.last_epoch, note.next.source};
+  copy.pairs.reserve(checkpoint.older.size() + 1);
+  copy.pairs.push_back({checkpoint.next.source, checkpoint.next.target});
+  for (const OffsetPair& pair : checkpoint.older) copy.pairs.push_back({pair.source, pair.target});
+  copy.sent_to = checkpoint.next.target;
+  if (checkpoint.last_epoch >= LeaderEpoch{0})
+    copy.last_epoch = EpochEndOffset{checkpoint.last_epoch, checkpoint.next.source};
   // A new copy begins at the source's log start offset. A crash or an election may lower that offset again.
   if (copy.origin().copy == Offset{0})
-    copy.start_excuse = note.chosen != ChosenPlace::kNone
+    copy.start_excuse = checkpoint.chosen != ChosenPlace::kNone
                             ? "--start-at"
                             : "an earlier leader had deleted them, or an earlier release had --start-at";
-  if (note.chosen == ChosenPlace::kResume) copy.hole_excuse = "--start-at has resumed it after it had diverged";
+  if (checkpoint.chosen == ChosenPlace::kResume) copy.hole_excuse = "--start-at has resumed it after it had diverged";
   if (config.PassesGaps(topic))
     copy.gap_excuse = config.purged.Matches(topic).value_or(false) ? "--follow-deletes" : "--on-gap continue";
   return copy;

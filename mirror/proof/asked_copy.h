@@ -9,7 +9,7 @@
 
 #include "audit/facts.h"
 #include "mirror/mirror_config.h"
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "session/admin/admin.h"
 
 namespace slipstream {
@@ -20,8 +20,8 @@ inline constexpr char kCameFromTarget[] = "its records came from the target";  /
 TopicFacts AskedTopic(const std::string& name, const MirrorConfig& config);
 // Returns the topics that the patterns name literally. Those that are excluded too have an excuse.
 std::vector<TopicFacts> NamedTopics(const MirrorConfig& config);
-// Returns a note that expects no record after `note`.
-CopyNote CopyNoteOf(const PositionNote& note, const std::string& topic, const MirrorConfig& config);
+// Returns a note that expects no record after `checkpoint`.
+CopyNote CopyNoteOf(const MirrorCheckpoint& checkpoint, const std::string& topic, const MirrorConfig& config);
 
 // The settings by which the source's topics delete records, by their names.
 using SourceLimits = std::map<std::string, absl::StatusOr<DescribedSettings>>;

@@ -129,7 +129,8 @@ bool MirrorAudit::TakePositions(TopicFacts& topic, AuditFacts& facts) const {
     is_shared |= is_elsewhere;
     if (is_elsewhere && index == 0) topic.judges_settings = false;
     if (partition.state() == MirrorState::kLeftOut) continue;
-    const std::optional<PositionNote> now = HasPosition(partition) ? parts_.notes.NoteNow(partition) : std::nullopt;
+    const std::optional<MirrorCheckpoint> now =
+        HasPosition(partition) ? parts_.checkpoints.CheckpointNow(partition) : std::nullopt;
     if (is_elsewhere || (!now && facts.promise == Promise::kRunning)) {
       has_others = true;
       continue;

@@ -8,7 +8,7 @@
 
 #include "audit/audit_watch.h"
 #include "mirror/groups/group_sync.h"
-#include "mirror/position/position_notes.h"
+#include "mirror/position/checkpoint_keeper.h"
 #include "mirror/proof/group_places.h"
 #include "mirror/records/record_pumps.h"
 #include "mirror/topics/setting_sync.h"
@@ -24,7 +24,7 @@ class MirrorAudit {
     const MirrorClusters& clusters;
     const MirroredPartitions& partitions;
     RecordPumps& pumps;
-    const PositionNotes& notes;
+    const CheckpointKeeper& checkpoints;
     const GroupSync& groups;
     const TopicOrigins& origins;
     const TopicSync& topics;

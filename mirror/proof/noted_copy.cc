@@ -11,9 +11,9 @@
 #include "audit/store_result.h"
 #include "fetcher/source/subscription.h"
 #include "log/status.h"
+#include "mirror/position/checkpoint_store.h"
 #include "mirror/position/key_mark_group.h"
 #include "mirror/position/noted_position.h"
-#include "mirror/position/position_store.h"
 #include "mirror/proof/asked_copy.h"
 #include "mirror/proof/group_places.h"
 #include "mirror/proof/record_searches.h"
@@ -28,8 +28,8 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kGatherAgainAfter{250};
-constexpr std::chrono::seconds kNextNotesWithin{6};  // a mirror stores them every 5 seconds
-constexpr size_t kLastBatchesEarlyMax = 32;          // for more, waiting for the notes costs less
+constexpr std::chrono::seconds kNextCheckpointsWithin{6};  // a mirror stores them every 5 seconds
+constexpr size_t kLastBatchesEarlyMax = 32;                // for more, waiting for the checkpoints costs less
 
 // One call of GatherNotedCopy.
 class NotedCopy {
@@ -71,12 +71,12 @@ class NotedCopy {
     co_await copy.AskAsCopy(facts_);
     const std::set<std::string> same_offsets = TakeWhatCopyHas();
     co_await source.AskAsSource(facts_);
-    const bool have_moved = co_await AwaitNotes(copy.reader());
+    const bool have_moved = co_await AwaitCheckpoints(copy.reader());
     if (have_moved) co_await source.AskAsSource(facts_);
     co_await copy.AskSizes(facts_);
     if (order_.promise == Promise::kComplete) {
       co_await source.AskEpochEnds(facts_);
-      co_await SearchReplacedEnds(tasks_.io(), copy, positions_, facts_);
+      co_await SearchReplacedEnds(tasks_.io(), copy, checkpoints_, facts_);
       co_await ReadKeyMarks();
     }
     std::vector<OpenPlace> open = PlaceGroups(groups_, groups_, same_offsets, facts_);
@@ -97,7 +97,7 @@ class NotedCopy {
  private:
   using Deadline = std::chrono::steady_clock::time_point;
 
-  // A partition whose note may be older than its copy.
+  // A partition whose checkpoint may be older than its copy.
   struct Unsettled {
     TopicFacts* topic;
     int32_t index;
@@ -115,14 +115,14 @@ class NotedCopy {
   static Deadline Now() { return std::chrono::steady_clock::now(); }
 
   // Asks only for a group that is listed, or that a cluster with groups may hide while its coordinator moves.
-  asio::awaitable<absl::Status> ReadPositions() {
-    const std::string id = PositionsGroup(source_.metadata().cluster_id, target_.metadata().cluster_id);
-    const Admin::GroupFilter has_notes = [&id](const ListedGroup& group) { return group.group_id == id; };
-    if (positions_.empty() && !target_.metadata().topics.contains("__consumer_offsets")) {
-      const GroupsOfCluster listed = co_await target_admin_.ListGroups(has_notes);
+  asio::awaitable<absl::Status> ReadCheckpoints() {
+    const std::string id = CheckpointsGroup(source_.metadata().cluster_id, target_.metadata().cluster_id);
+    const Admin::GroupFilter has_checkpoints = [&id](const ListedGroup& group) { return group.group_id == id; };
+    if (checkpoints_.empty() && !target_.metadata().topics.contains("__consumer_offsets")) {
+      const GroupsOfCluster listed = co_await target_admin_.ListGroups(has_checkpoints);
       if (listed.ids.empty()) co_return listed.incomplete;
     }
-    SLIP_CO_ASSIGN_OR_RETURN(positions_, co_await ReadPositionNotes(target_admin_, id));
+    SLIP_CO_ASSIGN_OR_RETURN(checkpoints_, co_await ReadMirrorCheckpoints(target_admin_, id));
     co_return absl::OkStatus();
   }
 
@@ -144,7 +144,7 @@ class NotedCopy {
   // Returns the topics that earlier runs have copied under the present names, and that the patterns still select.
   std::set<std::string> FindCopied() const {
     TopicOwners owners = OwnersIn(origins_, source_.metadata(), target_.metadata());
-    for (const auto& [partition, note] : positions_)  // earlier releases have noted no names
+    for (const auto& [partition, checkpoint] : checkpoints_)  // earlier releases have noted no names
       owners.try_emplace(partition.topic, config_.names.WithoutPrefix(partition.topic).value_or(partition.topic));
     std::set<std::string> copied;
     for (const auto& [copy, topic] : owners)
@@ -169,14 +169,14 @@ class NotedCopy {
   asio::awaitable<absl::StatusOr<bool>> ReadWhatIsAsked() {
     facts_ = AuditFacts();
     facts_.promise = order_.promise;
-    absl::Status positions;
+    absl::Status checkpoints;
     absl::StatusOr<NotesByTopic> origins;
     TaskGroup both(tasks_.io());
-    both.Spawn(StoreResult(ReadPositions(), positions));
+    both.Spawn(StoreResult(ReadCheckpoints(), checkpoints));
     both.Spawn(StoreResult(ReadTopicNotes(target_admin_, /*only_listed=*/true), origins));
     co_await both.WaitForAll();
-    // Otherwise a copy would pass for one without notes.
-    if (IsRetriable(positions)) facts_.topics_listed = Annotate(positions, "reading the mirror's positions");
+    // Otherwise a copy would pass for one without checkpoints.
+    if (IsRetriable(checkpoints)) facts_.topics_listed = Annotate(checkpoints, "reading the mirror's checkpoints");
     if (origins.ok()) origins_ = *std::move(origins);
     SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(source_.metadata(), config_));
     const std::set<std::string> returning = co_await FindReturning(selected);
@@ -191,25 +191,25 @@ class NotedCopy {
       if (returning.contains(name)) topic.excuse = kCameFromTarget;
       if (of_others.contains(name)) topic.excuse = "another user has copied it, and the source forbids it to this one";
       if (topic.excuse.empty()) copies_[name] = topic.copy_name;
-      TakePositions(topic);
+      TakeCheckpoints(topic);
       facts_.topics.push_back(std::move(topic));
     }
     both.Spawn(StoreResult(ReadSourceLimits(source_admin_, facts_), limits_));
     both.Spawn(StoreResult(ReadGroupsAtSource(tasks_.io(), source_admin_, target_admin_, config_, copies_), groups_));
     co_await both.WaitForAll();
     AddGroups(groups_, config_, facts_);
-    co_return IsRetriable(positions) || !groups_.FindRetriableError().ok() ||
+    co_return IsRetriable(checkpoints) || !groups_.FindRetriableError().ok() ||
         std::ranges::any_of(limits_, [](const auto& topic) { return IsRetriable(topic.second.status()); });
   }
 
-  void TakePositions(TopicFacts& topic) const {
-    // One note about another topic is enough for a finding.
+  void TakeCheckpoints(TopicFacts& topic) const {
+    // One checkpoint about another topic is enough for a finding.
     const auto take_id = [](const Uuid& noted, const ClusterMetadata& cluster, const std::string& name, Uuid& id) {
       const auto now = cluster.topics.find(name);
       if (id.IsZero() || (!noted.IsZero() && now != cluster.topics.end() && now->second.topic_id == id)) id = noted;
     };
-    for (auto each = positions_.lower_bound({topic.copy_name, 0});
-         each != positions_.end() && each->first.topic == topic.copy_name; ++each) {
+    for (auto each = checkpoints_.lower_bound({topic.copy_name, 0});
+         each != checkpoints_.end() && each->first.topic == topic.copy_name; ++each) {
       topic.notes[each->first.partition] = CopyNoteOf(each->second, topic.name, config_);
       take_id(each->second.source_topic_id, source_.metadata(), topic.name, topic.source_id);
       take_id(each->second.target_topic_id, target_.metadata(), topic.copy_name, topic.copy_id);
@@ -241,7 +241,7 @@ class NotedCopy {
 
   // A mirror that may not read the marks keeps none, so a refusal is no finding.
   asio::awaitable<void> ReadKeyMarks() {
-    if (positions_.empty()) co_return;
+    if (checkpoints_.empty()) co_return;
     const std::string group = KeyMarkGroup::kGroup;
     absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> stored;
     for (const Deadline deadline = Now() + order_.patience;;) {
@@ -274,16 +274,16 @@ class NotedCopy {
         const auto copy = topic.copy->partitions.find(index);
         if (!source.ok() || copy == topic.copy->partitions.end() || !copy->second.ok()) continue;
         const Unsettled one{&topic, index, *source, *copy->second};
-        if (positions_.contains(one.name()) && !one.is_settled()) unsettled.push_back(one);
+        if (checkpoints_.contains(one.name()) && !one.is_settled()) unsettled.push_back(one);
       }
     }
     return unsettled;
   }
 
   // Returns true if the position has moved.
-  bool TakeNewerNote(const Unsettled& partition) const {
-    const auto found = positions_.find(partition.name());
-    if (found == positions_.end()) return false;
+  bool TakeNewerCheckpoint(const Unsettled& partition) const {
+    const auto found = checkpoints_.find(partition.name());
+    if (found == checkpoints_.end()) return false;
     const OffsetPair next = found->second.next;
     CopyNote& note = partition.note();
     note.sent_to = std::max(note.sent_to, next.target);
@@ -293,7 +293,7 @@ class NotedCopy {
     return true;
   }
 
-  // Lets the producer and the sequence of the last batch say who has written the records after the note.
+  // Lets the producer and the sequence of the last batch say who has written the records after the checkpoint.
   asio::awaitable<absl::Status> ReadLastBatch(PartitionReader& target, Unsettled& partition) {
     const TopicPartition name = partition.name();
     const auto next = co_await ReadNextProducer(target, name, partition.copy.end);
@@ -301,27 +301,27 @@ class NotedCopy {
       partition.topic->copy->partitions[partition.index] = next.status();
       co_return next.status();
     }
-    const auto stored = positions_.find(name);
-    if (stored == positions_.end()) co_return absl::OkStatus();
-    const CopiedSince since = CompareWithNote(stored->second, partition.copy.end, *next);
-    partition.is_foreign = since.what != SinceNote::kCopied;
+    const auto stored = checkpoints_.find(name);
+    if (stored == checkpoints_.end()) co_return absl::OkStatus();
+    const CopiedSince since = CompareWithCheckpoint(stored->second, partition.copy.end, *next);
+    partition.is_foreign = since.what != SinceCheckpoint::kCopied;
     if (!partition.is_foreign) partition.note().sent_to = partition.copy.end;
     co_return absl::OkStatus();
   }
 
-  // A running mirror stores its notes some seconds after its records. Returns true if a position has moved.
-  asio::awaitable<bool> AwaitNotes(PartitionReader& target) {
+  // A running mirror stores its checkpoints some seconds after its records. Returns true if a position has moved.
+  asio::awaitable<bool> AwaitCheckpoints(PartitionReader& target) {
     std::vector<Unsettled> open = FindUnsettled();
     const bool may_run = std::ranges::any_of(open, [this](const Unsettled& each) { return !HasEnded(*each.topic); });
-    const Deadline deadline = may_run && order_.promise != Promise::kRunning ? Now() + kNextNotesWithin : Now();
+    const Deadline deadline = may_run && order_.promise != Promise::kRunning ? Now() + kNextCheckpointsWithin : Now();
     const auto ask = [&](Unsettled* partition) { return ReadLastBatch(target, *partition); };
     bool have_moved = false;
     while (!open.empty()) {
       const bool is_last = Now() >= deadline || tasks_.cancelled();
-      (co_await ReadPositions()).IgnoreError();  // the older ones stay
+      (co_await ReadCheckpoints()).IgnoreError();  // the older ones stay
       std::vector<Unsettled*> longer;
       for (Unsettled& partition : open) {
-        have_moved |= TakeNewerNote(partition);
+        have_moved |= TakeNewerCheckpoint(partition);
         if (partition.is_longer()) longer.push_back(&partition);
       }
       if (longer.size() > kLastBatchesEarlyMax && !is_last) longer.clear();
@@ -339,7 +339,7 @@ class NotedCopy {
     co_return have_moved;
   }
 
-  // If the mirror has written as many records after its note as the source has offsets, it has copied all of them.
+  // If the mirror has written as many records after its checkpoint as the source has offsets, it has copied all.
   static bool CountToEnd(const Unsettled& partition) {
     CopyNote& note = partition.note();
     const int64_t copied = partition.copy.end - note.position().copy;
@@ -354,7 +354,7 @@ class NotedCopy {
   ClusterClient source_, target_;
   Admin source_admin_, target_admin_;
   InterruptibleSleep pause_;
-  NotesByPartition positions_;
+  CheckpointsByPartition checkpoints_;
   NotesByTopic origins_;
   MirroredTopics copies_;  // the topics without an excuse
   SourceLimits limits_;

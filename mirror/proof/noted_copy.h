@@ -1,4 +1,4 @@
-// Gathers the facts about a copy between two clusters, by the notes that mirrors have left in the target. It only
+// Gathers the facts about a copy between two clusters, by the checkpoints that mirrors have left in the target. It only
 // reads, and needs no running mirror.
 #pragma once
 
@@ -16,8 +16,8 @@ namespace slipstream {
 
 struct NotedCopyOrder {
   Promise promise = Promise::kComplete;
-  // Is called for each partition of a topic without a mirror's note, once the target has been asked. `copy`: its ends
-  // there. A result says that the copy has the source's offsets, as a link's does, and so have its groups: see
+  // Is called for each partition of a topic without a mirror's checkpoint, once the target has been asked. `copy`: its
+  // ends there. A result says that the copy has the source's offsets, as a link's does, and so have its groups: see
   // CopyNote::SameOffsets. nullopt, or no function: the partition stays without a note.
   std::function<std::optional<CopyNote>(const TopicOrder& topic, int32_t partition, const LogEnds& copy)> same_offsets;
   std::chrono::milliseconds patience = std::chrono::seconds(15);  // with an error that may pass
@@ -27,9 +27,9 @@ struct NotedCopyOrder {
 // `groups` has patterns, and ACLs with `copy_acls`. An error means that a cluster was not found, or that a pattern
 // takes too long. Cancelling `owner` ends the call.
 //
-// It reads records only where the notes leave the start of a copy or the place of a group open, which kRunning
-// accepts, and the last batch of a copy that is longer than its note. Unless the promise is kRunning, it waits up to 6
-// seconds for the next notes of a mirror that has not ended.
+// It reads records only where the checkpoints leave the start of a copy or the place of a group open, which kRunning
+// accepts, and the last batch of a copy that is longer than its checkpoint. Unless the promise is kRunning, it waits up
+// to 6 seconds for the next checkpoints of a mirror that has not ended.
 asio::awaitable<absl::StatusOr<AuditFacts>> GatherNotedCopy(TaskGroup& owner, MirrorConfig config,
                                                             NotedCopyOrder order);
 

@@ -77,12 +77,12 @@ asio::awaitable<absl::StatusOr<CopyBounds>> SearchPlace(PartitionReader& source,
                                                         OpenPlace open, Offset at_copy) {
   const TopicPartition to = open.offset->partition, from{open.topic->name, to.partition};
   const CopyNote& note = open.topic->notes.at(to.partition);
-  PositionNote pairs;
+  MirrorCheckpoint pairs;
   pairs.next = {note.position().source, note.position().copy};
   pairs.older.reserve(note.pairs.size());
   for (size_t i = 1; i < note.pairs.size(); ++i) pairs.older.push_back({note.pairs[i].source, note.pairs[i].copy});
   const Offset offset = std::min(open.source, pairs.next.source);
-  const NotedPlace noted = TranslateByNote(pairs, offset);
+  const NotedPlace noted = TranslateByCheckpoint(pairs, offset);
   CopyBounds bounds = open.offset->place;
   if (at_copy > noted.highest) co_return bounds;  // at the copy's log start
   const PlaceSearch search{source, target, from, to, kProofCountedOffsets};
@@ -146,15 +146,15 @@ asio::awaitable<void> SearchPlaces(asio::io_context& io, PartitionReader& source
 }
 
 asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& target,
-                                         const NotesByPartition& positions, AuditFacts& facts) {
+                                         const CheckpointsByPartition& checkpoints, AuditFacts& facts) {
   std::map<TopicPartition, NotedEnd> ends;
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   for (TopicFacts& topic : facts.topics) {
     for (auto& [index, note] : topic.notes) {
       const TopicPartition name{topic.copy_name, index};
-      const auto stored = positions.find(name);
+      const auto stored = checkpoints.find(name);
       const std::optional<PartitionLeader> leader = target.admin().metadata().LeaderOf(name);
-      if (!leader || stored == positions.end() || stored->second.next.target != note.position().copy) continue;
+      if (!leader || stored == checkpoints.end() || stored->second.next.target != note.position().copy) continue;
       ends.emplace(name, NotedEnd{name, &note, stored->second.producer});
       by_leader[leader->leader].push_back(name);
     }

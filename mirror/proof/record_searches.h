@@ -1,4 +1,4 @@
-// Reads records where the notes of a copy give only bounds, since transactions or compaction lie between two pairs.
+// Reads records where checkpoints give only bounds, since transactions or compaction lie between two pairs.
 #pragma once
 
 #include <vector>
@@ -6,7 +6,7 @@
 #include "audit/audited_cluster.h"
 #include "audit/facts.h"
 #include "fetcher/client/partition_reader.h"
-#include "mirror/position/position_store.h"
+#include "mirror/position/checkpoint_store.h"
 #include "mirror/proof/group_places.h"
 
 namespace slipstream {
@@ -20,9 +20,9 @@ asio::awaitable<void> SearchStarts(asio::io_context& io, PartitionReader& source
 // Narrows the places as far as the records tell. An error becomes the group's `copy_read`.
 asio::awaitable<void> SearchPlaces(asio::io_context& io, PartitionReader& source, PartitionReader& target,
                                    const std::vector<OpenPlace>& places);
-// Sets CopyNote::replaced where the leader has had fewer records from the mirror's producer than the note says.
+// Sets CopyNote::replaced where the leader has had fewer records from the mirror's producer than the checkpoint says.
 // Reads only the last batch of such a copy. Finds nothing if the leader refuses, or has forgotten the producer.
 asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& target,
-                                         const NotesByPartition& positions, AuditFacts& facts);
+                                         const CheckpointsByPartition& checkpoints, AuditFacts& facts);
 
 }  // namespace slipstream

@@ -14,10 +14,10 @@ constexpr std::chrono::seconds kRateTimeMin{1};
 constexpr std::chrono::duration<double> kBrokerQueueTime{2};
 constexpr int64_t kQueueBytesMin = 2 << 20;
 // A far broker needs several busy partitions, because each uses one connection, and an idle one starts slowly again.
-constexpr int64_t kLinkBytesMin = 8 << 20;
+constexpr int64_t kNetworkBytesMin = 8 << 20;
 // A connection takes what it carries in two round trips and 400 ms. The batches after those need two more.
-constexpr std::chrono::milliseconds kLinkTimeMin{400};
-constexpr int kLinkRoundTrips = 4;
+constexpr std::chrono::milliseconds kNetworkTimeMin{400};
+constexpr int kNetworkRoundTrips = 4;
 
 // Returns the most that one broker gets, if the brokers share `bytes`.
 int64_t LargestPart(std::span<const BudgetNeed> needs, int64_t BudgetNeed::*need, int64_t bytes) {
@@ -71,7 +71,8 @@ BudgetNeed BrokerBudget::Need(TimePoint now) {
   };
   return {
       .queue_bytes = std::max(confirmed_in(kBrokerQueueTime) + static_cast<int64_t>(start_bytes_), kQueueBytesMin),
-      .link_bytes = is_far() ? std::max(confirmed_in(kLinkTimeMin + kLinkRoundTrips * round_trip_), kLinkBytesMin) : 0,
+      .network_bytes =
+          is_far() ? std::max(confirmed_in(kNetworkTimeMin + kNetworkRoundTrips * round_trip_), kNetworkBytesMin) : 0,
       .used_bytes = used_bytes_};
 }
 
@@ -79,15 +80,15 @@ std::chrono::nanoseconds BrokerBudget::Delay(TimePoint now) const {
   return used_bytes_ > 0 ? std::max<std::chrono::nanoseconds>(last_delay_, now - timed_from_) : last_delay_;
 }
 
-Budgets DivideBudgets(std::span<const BudgetNeed> needs, int64_t buffer_bytes, int64_t link_bytes_max) {
+Budgets DivideBudgets(std::span<const BudgetNeed> needs, int64_t buffer_bytes, int64_t network_bytes_max) {
   const int64_t queue_part = LargestPart(needs, &BudgetNeed::queue_bytes, buffer_bytes);
-  const int64_t link_part = LargestPart(needs, &BudgetNeed::link_bytes, link_bytes_max);
+  const int64_t network_part = LargestPart(needs, &BudgetNeed::network_bytes, network_bytes_max);
   Budgets budgets;
   budgets.bytes.reserve(needs.size());
   for (const BudgetNeed& each : needs) {
-    const int64_t link_bytes = std::min(each.link_bytes, link_part);
-    budgets.bytes.push_back(std::max({std::min(each.queue_bytes, queue_part), link_bytes, int64_t{1}}));
-    budgets.total_bytes += each.has_backlog ? link_bytes : std::min(link_bytes, each.used_bytes);
+    const int64_t network_bytes = std::min(each.network_bytes, network_part);
+    budgets.bytes.push_back(std::max({std::min(each.queue_bytes, queue_part), network_bytes, int64_t{1}}));
+    budgets.total_bytes += each.has_backlog ? network_bytes : std::min(network_bytes, each.used_bytes);
   }
   budgets.total_bytes = std::max(budgets.total_bytes, buffer_bytes);
   return budgets;

@@ -9,8 +9,8 @@
 namespace slipstream {
 
 struct BudgetNeed {
-  int64_t queue_bytes = 0;  // keep the broker busy until the next fetch response; they come out of the buffer
-  int64_t link_bytes = 0;   // keep a long link busy; they may exceed the buffer
+  int64_t queue_bytes = 0;    // keep the broker busy until the next fetch response; they come out of the buffer
+  int64_t network_bytes = 0;  // keep a distant network busy; they may exceed the buffer
   int64_t used_bytes = 0;
   bool has_backlog = false;  // the source has more records for it
 };
@@ -26,7 +26,7 @@ class BrokerBudget {
   void Add(int64_t bytes, TimePoint now);
   // Counts a batch for the rate. Call it before its bytes are subtracted.
   void OnConfirmed(int64_t bytes, TimePoint now);
-  void SetRoundTrip(std::chrono::nanoseconds round_trip) { round_trip_ = round_trip; }  // 0: the link is short
+  void SetRoundTrip(std::chrono::nanoseconds round_trip) { round_trip_ = round_trip; }  // 0: the broker is near
 
   BudgetNeed Need(TimePoint now);
   int64_t used_bytes() const { return used_bytes_; }
@@ -55,6 +55,6 @@ struct Budgets {
 
 // Gives each broker what it needs. If that is too much, those that need the most get equal parts of the rest. A broker
 // without a backlog takes only its used bytes away from the others.
-Budgets DivideBudgets(std::span<const BudgetNeed> needs, int64_t buffer_bytes, int64_t link_bytes_max);
+Budgets DivideBudgets(std::span<const BudgetNeed> needs, int64_t buffer_bytes, int64_t network_bytes_max);
 
 }  // namespace slipstream

@@ -15,7 +15,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kLookForDrained{5};
-// Together with the last notes, this is less than a group waits for a member.
+// Together with the last checkpoints, this is less than a group waits for a member.
 constexpr std::chrono::milliseconds kLastBatchesMax{2'500};
 // For a leader to wait for its followers. Its other partitions wait meanwhile, since a request has some of each.
 constexpr std::chrono::milliseconds kFollowersTimeout{5'000};
@@ -94,7 +94,7 @@ void RecordPump::Detach(MirroredPartition& partition) {
   sender_.Remove(*std::exchange(partition.sender, nullptr));
   flow.in_doubt = std::exchange(flow.unconfirmed, {});
   flow.waiting.Clear();
-  flow.awaits_note = flow.is_drained = false;
+  flow.awaits_checkpoint = flow.is_drained = false;
   CountUnconfirmed(flow);
   room_.Remove(flow, std::chrono::steady_clock::now());
   partition.awaits_room = false;
@@ -193,8 +193,9 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   absl::StatusOr<OutgoingResponse> prepared =
       PrepareRecords(copy ? *copy : data, cursor.offset(), cursor.last_epoch(), held, LimitsOf(flow));
   if (!prepared.ok()) return owner_.StopPartition(partition, MirrorState::kFailed, prepared.status());
-  flow.awaits_note = prepared->last_epoch > flow.allowed_epoch && !owner_.MaySendEpoch(partition, prepared->last_epoch);
-  if (flow.awaits_note) {
+  flow.awaits_checkpoint =
+      prepared->last_epoch > flow.allowed_epoch && !owner_.MaySendEpoch(partition, prepared->last_epoch);
+  if (flow.awaits_checkpoint) {
     room_.OnWithdrawn(flow);  // else it could stay paused with an unknown lag
     partition.awaits_room = false;
     return partition.StopFetching();  // these records are fetched again

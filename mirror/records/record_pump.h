@@ -57,7 +57,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   // Ends fetching and sending. Batches in flight may still reach the target.
   void Detach(MirroredPartition& partition);
   void Forget(const MirroredPartition& partition) { flows_.erase(partition.source); }  // REQUIRES: detached
-  void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_note = false; }
+  void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_checkpoint = false; }
   // Reads from the present leaders, and writes to them.
   void UseLeaders();
   // Lowers MirrorLimits::memory_bytes. Records beyond the new limit stay until the target has confirmed them.
@@ -97,11 +97,11 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
     Offset keyless_to;          // the target has refused records without a key below this source offset
     Offset out_of_order_at;     // the target's end when it last refused a sequence number
     LeaderEpoch allowed_epoch;  // by MaySendEpoch
-    bool awaits_note = false;
+    bool awaits_checkpoint = false;
     bool is_drained = false;  // until Detach
     bool IsAllConfirmed() const { return unconfirmed.empty() && waiting.empty(); }
     bool MayBeFetched() const {
-      return partition.state() == MirrorState::kRunning && !awaits_note && !is_drained && !is_paused();
+      return partition.state() == MirrorState::kRunning && !awaits_checkpoint && !is_drained && !is_paused();
     }
   };
 

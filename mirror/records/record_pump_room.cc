@@ -26,7 +26,7 @@ asio::awaitable<void> RecordPump::Run() {
     for (auto& [name, flow] : flows_) {
       MirroredPartition& partition = flow.partition;
       if (!flow.is_paused() || partition.cursor.is_fetched() || partition.state() != MirrorState::kRunning ||
-          flow.awaits_note || flow.is_drained)
+          flow.awaits_checkpoint || flow.is_drained)
         continue;
       partition.cursor.limit = FetchLimit::kOnlyEnd;
       if (consumer_.Assign(partition.cursor)) continue;

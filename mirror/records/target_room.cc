@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kDivideEvery{20};
 // Parts of the memory limit. The rest is for confirmed records whose responses are still in memory.
-constexpr double kLinkPart = 0.625, kUnconfirmedPart = 0.875;
+constexpr double kNetworkPart = 0.625, kUnconfirmedPart = 0.875;
 constexpr double kCopiesFromPart = 0.75;
 constexpr double kResumePart = 0.75, kSuppliedPart = 0.25;  // of a budget
 constexpr int64_t kResponsePartBytesMin = 256 << 10;
@@ -159,7 +159,7 @@ void TargetRoom::Divide(TimePoint now) {
     needs.back().has_backlog = !account.fetched.empty() || !account.paused.empty();
     least_delay = std::min(least_delay, account.budget.Delay(now));
   }
-  const Budgets budgets = DivideBudgets(needs, buffer_bytes(), PartOfBytes(kLinkPart, limits_.memory_bytes));
+  const Budgets budgets = DivideBudgets(needs, buffer_bytes(), PartOfBytes(kNetworkPart, limits_.memory_bytes));
   total_budget_ = budgets.total_bytes;
   late_bytes_ = 0;
   const auto late_delay = avoids_pauses_ ? kLateDelayAvoidingPauses : kLateDelayMin;
@@ -203,7 +203,7 @@ bool TargetRoom::has_broker_over_budget() const {
 
 bool TargetRoom::is_busy() const { return total_bytes_ >= std::min(kBusyBytesMin, buffer_bytes()); }
 
-// A partition has only five batches on their way, so a long link needs a little of many partitions.
+// A partition has only five batches on their way, so a distant network needs a little of many partitions.
 int32_t TargetRoom::WantedBytes(const Share& share) const {
   const Account* const account = share.account_;
   if (account == nullptr || !(account->budget.is_far() || account->is_late)) return 0;

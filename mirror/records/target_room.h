@@ -40,12 +40,12 @@ class TargetRoom {
     virtual ~Owner() = default;
     virtual void Pause(Share& share) = 0;  // only a partition with a backlog; also again
     virtual void Resume(Share& share) = 0;
-    virtual std::chrono::nanoseconds RoundTripTo(BrokerId broker) const = 0;  // 0: the link is short
+    virtual std::chrono::nanoseconds RoundTripTo(BrokerId broker) const = 0;  // 0: the broker is near
   };
 
   struct Limits {
     int64_t memory_bytes = 0;
-    int64_t buffer_bytes = 0;  // that the brokers share, unless a long link needs more
+    int64_t buffer_bytes = 0;  // that the brokers share, unless a distant network needs more
     bool may_pause = true;     // false: all partitions wait together
   };
 

@@ -65,19 +65,19 @@ asio::awaitable<absl::Status> ReadTargetBatches(PartitionReader& reader, TopicPa
 
 }  // namespace
 
-AppendCount AppendCount::AtCheckpoint(const RestoreNote& note) {
-  return {.producer = note.producer,
-          .records = note.next.target.value,
-          .epoch_start = note.epoch_start.value,
-          .first_batch = note.append->first_batch,
-          .checkpoint = note.append->checkpoint};
+AppendCount AppendCount::AtCheckpoint(const RestoreCheckpoint& checkpoint) {
+  return {.producer = checkpoint.producer,
+          .records = checkpoint.next.target.value,
+          .epoch_start = checkpoint.epoch_start.value,
+          .first_batch = checkpoint.append->first_batch,
+          .counted_to = checkpoint.append->counted_to};
 }
 
-void AppendCount::MoveCheckpoint(RestoreNote& note) const {
-  note.producer = producer;
-  note.epoch_start = Offset{epoch_start};
-  note.append->first_batch = first_batch;
-  note.append->checkpoint = checkpoint;
+void AppendCount::MoveCheckpoint(RestoreCheckpoint& checkpoint) const {
+  checkpoint.producer = producer;
+  checkpoint.epoch_start = Offset{epoch_start};
+  checkpoint.append->first_batch = first_batch;
+  checkpoint.append->counted_to = counted_to;
 }
 
 absl::Status AppendCount::Take(const RecordBatchView& batch) {
@@ -93,29 +93,29 @@ absl::Status AppendCount::Take(const RecordBatchView& batch) {
                                         " instead of ", expected));
   if (first_batch < Offset{0}) first_batch = batch.base_offset();
   records += batch.record_count();
-  checkpoint = batch.next_offset();
+  counted_to = batch.next_offset();
   return absl::OkStatus();
 }
 
 bool AppendCount::EndsWith(const RecordBatchView& batch) const {
-  return batch.producer_id() == producer.producer_id && batch.next_offset() == checkpoint &&
+  return batch.producer_id() == producer.producer_id && batch.next_offset() == counted_to &&
          (records == epoch_start || batch.last_sequence() == SequenceAfter(0, records - epoch_start - 1));
 }
 
 asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition,
                                                  AppendCount& count) {
-  const Offset checkpoint = count.checkpoint;
+  const Offset counted_to = count.counted_to;
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
-  if (start > checkpoint)
-    co_return AppendIsSpoiled(absl::StrCat("the target has deleted its records from offset ", checkpoint.value,
+  if (start > counted_to)
+    co_return AppendIsSpoiled(absl::StrCat("the target has deleted its records from offset ", counted_to.value,
                                            " on, so the appended ones cannot be counted"));
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await FindLeadersEnd(reader, partition, checkpoint));
-  bool checks_last_batch = count.records > 0 && start < checkpoint;
-  const Offset from = checks_last_batch ? checkpoint + -1 : checkpoint;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await FindLeadersEnd(reader, partition, counted_to));
+  bool checks_last_batch = count.records > 0 && start < counted_to;
+  const Offset from = checks_last_batch ? counted_to + -1 : counted_to;
   std::vector<std::byte> last;
   const VisitTargetBatch take = [&](const RecordBatchView& batch) {
     if (std::exchange(checks_last_batch, false))
-      return count.EndsWith(batch) ? absl::OkStatus() : HasLostAppended(checkpoint);
+      return count.EndsWith(batch) ? absl::OkStatus() : HasLostAppended(counted_to);
     if (batch.producer_id() == count.producer.producer_id) last.assign(batch.bytes().begin(), batch.bytes().end());
     return count.Take(batch);
   };
@@ -125,22 +125,22 @@ asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicP
 }
 
 asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition,
-                                            const RestoreNote& note) {
-  const AppendNote& append = *note.append;
-  if (note.next.target == Offset{0}) co_return absl::OkStatus();
+                                            const RestoreCheckpoint& checkpoint) {
+  const AppendCheckpoint& append = *checkpoint.append;
+  if (checkpoint.next.target == Offset{0}) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
   if (start > append.first_batch)
     co_return AppendIsSpoiled(absl::StrCat("the target has deleted appended records: they began at offset ",
                                            append.first_batch.value, ", and its log starts at ", start.value));
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition, append.checkpoint));
-  if (end < append.checkpoint) co_return HasLostAppended(append.checkpoint);
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition, append.counted_to));
+  if (end < append.counted_to) co_return HasLostAppended(append.counted_to);
   AppendCount count;
-  count.producer.producer_id = note.producer.producer_id;
+  count.producer.producer_id = checkpoint.producer.producer_id;
   const VisitTargetBatch take = [&](const RecordBatchView& batch) { return count.Take(batch); };
-  SLIP_CO_RETURN_IF_ERROR(co_await ReadTargetBatches(reader, partition, append.first_batch, append.checkpoint, take));
-  if (count.records == note.next.target.value) co_return absl::OkStatus();
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadTargetBatches(reader, partition, append.first_batch, append.counted_to, take));
+  if (count.records == checkpoint.next.target.value) co_return absl::OkStatus();
   co_return AppendIsSpoiled(
-      absl::StrCat("the target has ", count.records, " of the ", note.next.target.value, " appended records"));
+      absl::StrCat("the target has ", count.records, " of the ", checkpoint.next.target.value, " appended records"));
 }
 
 asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch& search) {

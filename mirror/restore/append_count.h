@@ -8,7 +8,7 @@
 
 #include "fetcher/client/partition_reader.h"
 #include "fetcher/client/same_topic.h"
-#include "mirror/restore/restore_note.h"
+#include "mirror/restore/restore_checkpoint.h"
 
 namespace slipstream {
 
@@ -17,12 +17,12 @@ inline constexpr size_t kAppendsReadAtOnce = 16;  // partitions; each holds a re
 struct AppendCount {
   ProducerStamp producer;                // its sequence is unused
   int64_t records = 0, epoch_start = 0;  // so far; and before the producer's present epoch
-  Offset first_batch, checkpoint;        // as in AppendNote
+  Offset first_batch, counted_to;        // as in AppendCheckpoint
   std::optional<LastRecord> last;        // of those that CountAppendedSince has found
 
-  // REQUIRES for both: the note is that of an append.
-  static AppendCount AtCheckpoint(const RestoreNote& note);
-  void MoveCheckpoint(RestoreNote& note) const;
+  // REQUIRES for both: the checkpoint is that of an append.
+  static AppendCount AtCheckpoint(const RestoreCheckpoint& checkpoint);
+  void MoveCheckpoint(RestoreCheckpoint& checkpoint) const;
 
   // Counts the next batch of the log, if it is the producer's. An error if its sequence does not follow the last one.
   absl::Status Take(const RecordBatchView& batch);
@@ -35,9 +35,10 @@ struct AppendCount {
 // Counts on from the checkpoint to the end of the leader's log, and waits until the followers have that.
 asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition, AppendCount& count);
 // Reads all batches from the append's first to its last, and checks that each of its records is there once, in order.
-asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition, const RestoreNote& note);
+asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition,
+                                            const RestoreCheckpoint& checkpoint);
 
-// Copies keep their timestamps. So those whose notes are gone show as records that are as old as the ones to append.
+// Copies keep their timestamps. So those whose checkpoints are gone show as records as old as the ones to append.
 struct CopySearch {
   TopicPartition partition;
   RecordSet offsets;                           // where to search

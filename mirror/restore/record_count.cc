@@ -18,7 +18,7 @@ struct Counting {
   RecordCount* count = nullptr;
   Offset fetch_offset;
 
-  int64_t left() const { return count->target_end - count->partition->note.next.target; }
+  int64_t left() const { return count->target_end - count->partition->checkpoint.next.target; }
 };
 
 // Opens a batch only if its header does not tell its records' offsets, or if the count ends in it.
@@ -26,12 +26,12 @@ absl::Status CountBatch(const RecordBatchView& batch, Counting& counting, std::v
   RestoredPartition& partition = *counting.count->partition;
   if (!partition.is_compacted && batch.base_offset() >= counting.fetch_offset &&
       !LacksOffsets(batch, batch.base_offset()) && batch.record_count() < counting.left()) {
-    partition.Pass({batch.base_offset(), partition.note.next.target, batch.record_count()});
+    partition.Pass({batch.base_offset(), partition.checkpoint.next.target, batch.record_count()});
     return absl::OkStatus();
   }
   return ForEachRecord(batch, counting.fetch_offset, storage, [&](const Record& record) {
     if (counting.left() == 0 || (partition.is_compacted && !record.key)) return;
-    partition.Pass({record.offset, partition.note.next.target, 1});
+    partition.Pass({record.offset, partition.checkpoint.next.target, 1});
     if (counting.left() == 0) counting.count->last = LastRecord{record.offset, RecordFingerprint::Of(record)};
   });
 }
@@ -54,7 +54,7 @@ absl::Status CountResponse(const PartitionData& data, Counting& counting) {
 asio::awaitable<void> CountRestoredRecords(asio::io_context& io, FixedSource& source,
                                            std::vector<RecordCount>& counts) {
   std::vector<Counting> open;
-  for (RecordCount& count : counts) open.push_back({&count, count.partition->note.next.source});
+  for (RecordCount& count : counts) open.push_back({&count, count.partition->checkpoint.next.source});
   const auto name_of = [](const Counting& each) -> const TopicPartition& { return each.count->partition->copy.source; };
   std::ranges::sort(open, {}, name_of);
   const std::unique_ptr<LeaderEndpoint> leader = source.Connect(io);

@@ -19,8 +19,8 @@ struct RecordCount {
   absl::Status status = {};                       // kOutOfRange: the source has fewer records
 };
 
-// Passes the records of each partition from its note on, until the note has reached `target_end`. All partitions are
-// read together. Waits for a store that does not respond.
+// Passes the records of each partition from its checkpoint on, until the checkpoint has reached `target_end`. All
+// partitions are read together. Waits for a store that does not respond.
 asio::awaitable<void> CountRestoredRecords(asio::io_context& io, FixedSource& source, std::vector<RecordCount>& counts);
 
 }  // namespace slipstream

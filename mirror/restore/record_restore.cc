@@ -15,7 +15,7 @@ namespace {
 constexpr std::chrono::milliseconds kRestoreTick{20};
 constexpr std::chrono::microseconds kRestoreTickPerPartition{5};  // a tick looks at each one
 constexpr std::chrono::milliseconds kRestoreRefreshPause{100};
-constexpr std::chrono::seconds kRestoreNoteInterval{5};
+constexpr std::chrono::seconds kRestoreCheckpointInterval{5};
 
 absl::Status CannotResume(absl::string_view why) {
   return WithTrouble(absl::FailedPreconditionError(why), TroubleKind::kDiverged);
@@ -27,7 +27,7 @@ absl::Status NotOnlyRestored(absl::string_view how) {
 }
 
 bool AreAppended(const RestoredPartitions& partitions) {
-  return !partitions.empty() && partitions.begin()->second.note.append.has_value();
+  return !partitions.empty() && partitions.begin()->second.checkpoint.append.has_value();
 }
 
 // An object may have been damaged or repaired since the last run, so that other records are counted.
@@ -41,12 +41,13 @@ absl::Status JudgeCount(const RecordCount& count, const std::optional<LastRecord
 
 }  // namespace
 
-asio::awaitable<absl::Status> StoreChangedNotes(RestoreTarget& target, RestoredPartitions& partitions) {
-  RestoreTarget::Notes notes;
+asio::awaitable<absl::Status> StoreChangedCheckpoints(RestoreTarget& target, RestoredPartitions& partitions) {
+  RestoreTarget::Checkpoints checkpoints;
   for (auto& [name, partition] : partitions)
-    if (!std::exchange(partition.is_note_stored, true)) notes.emplace(partition.copy.target, partition.note);
-  if (AreAppended(partitions) && !notes.empty()) return target.StoreAppends(std::move(notes));
-  return target.StoreNotes(std::move(notes));
+    if (!std::exchange(partition.is_checkpoint_stored, true))
+      checkpoints.emplace(partition.copy.target, partition.checkpoint);
+  if (AreAppended(partitions) && !checkpoints.empty()) return target.StoreAppends(std::move(checkpoints));
+  return target.StoreCheckpoints(std::move(checkpoints));
 }
 
 RecordRestore::RecordRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target,
@@ -63,15 +64,15 @@ asio::awaitable<absl::Status> RecordRestore::Run(const std::function<void()>& on
   std::vector<RecordCount> without_places;
   for (auto& [name, partition] : partitions_) {
     partition.copy.source_topic_id = source_.metadata().topics.at(name.topic).topic_id;
-    if (partition.note.step == RestoreStep::kWriting)
+    if (partition.checkpoint.step == RestoreStep::kWriting)
       lost_[&partition] = {};
-    else if (!partition.note.places)
-      without_places.push_back({&partition, partition.note.next.target});
+    else if (!partition.checkpoint.places)
+      without_places.push_back({&partition, partition.checkpoint.next.target});
   }
   std::vector<Offset> source_ends;
   for (const RecordCount& count : without_places) {
-    source_ends.push_back(count.partition->note.next.source);
-    count.partition->Rewind({count.partition->start, count.partition->note.first});
+    source_ends.push_back(count.partition->checkpoint.next.source);
+    count.partition->Rewind({count.partition->start, count.partition->checkpoint.first});
   }
   co_await CountRestoredRecords(io_, source_, without_places);
   for (size_t i = 0; i < without_places.size(); ++i) {
@@ -83,27 +84,27 @@ asio::awaitable<absl::Status> RecordRestore::Run(const std::function<void()>& on
   absl::Status result = co_await Write(on_progress);
   pump_.Close();
   co_await tasks.WaitForAll();
-  if (result.ok()) result = co_await StoreChangedNotes(target_, partitions_);
+  if (result.ok()) result = co_await StoreChangedCheckpoints(target_, partitions_);
   co_return result;
 }
 
 asio::awaitable<absl::Status> RecordRestore::Write(const std::function<void()>& on_progress) {
-  auto note_at = std::chrono::steady_clock::now() + kRestoreNoteInterval;
+  auto checkpoint_at = std::chrono::steady_clock::now() + kRestoreCheckpointInterval;
   std::chrono::steady_clock::time_point refresh_from;
   const RestoreTarget::Step refresh = [this] { return target_.Refresh(); };
   while (!FinishPartitions()) {
     const auto now = std::chrono::steady_clock::now();
-    if (now >= note_at) {
-      note_at = now + kRestoreNoteInterval;
+    if (now >= checkpoint_at) {
+      checkpoint_at = now + kRestoreCheckpointInterval;
       wants_refresh_ = true;
       if (!std::exchange(has_copied_, false)) ReportStandstill();
-      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
+      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedCheckpoints(target_, partitions_));
     }
     if (now >= refresh_from && (std::exchange(wants_refresh_, false) || !lost_.empty())) {
       SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(refresh));
       // The offsets in the responses do not show an append that it writes to a new topic.
       for (auto& [name, partition] : partitions_) {
-        if (!appends_ || partition.note.step != RestoreStep::kWriting || partition.copy.needs_help()) continue;
+        if (!appends_ || partition.checkpoint.step != RestoreStep::kWriting || partition.copy.needs_help()) continue;
         if (const absl::Status same = CheckSameTopic(partition); !same.ok()) {
           lost_.erase(&partition);
           StopPartition(partition.copy, MirrorState::kFailed, same);
@@ -140,8 +141,10 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
       OnFailure(*partition, checked_ends[i], lost.at(partition));
       continue;
     }
-    const RestoreNote& note = partition->note;
-    partition->Rewind(note.places && note.next.target <= *end ? note.next : OffsetPair{partition->start, note.first});
+    const RestoreCheckpoint& checkpoint = partition->checkpoint;
+    partition->Rewind(checkpoint.places && checkpoint.next.target <= *end
+                          ? checkpoint.next
+                          : OffsetPair{partition->start, checkpoint.first});
     counts.push_back({partition, *end});
   }
   co_await CountRestoredRecords(io_, source_, counts);
@@ -153,7 +156,7 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
     const RecordCount& count = counts[i];
     RestoredPartition& partition = *count.partition;
     if (const absl::Status& checked = checked_counts[i]; !checked.ok()) {
-      partition.Rewind({partition.start, partition.note.first});  // the count is not proved
+      partition.Rewind({partition.start, partition.checkpoint.first});  // the count is not proved
       OnFailure(partition, checked, lost.at(&partition));
       continue;
     }
@@ -168,7 +171,7 @@ asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
   std::vector<AppendCount> at_target;
   for (const auto& [partition, why] : lost) {
     sought.push_back(partition);
-    at_target.push_back(AppendCount::AtCheckpoint(partition->note));
+    at_target.push_back(AppendCount::AtCheckpoint(partition->checkpoint));
   }
   const auto count_on = [&](size_t i) {
     return CountAppendedSince(target_.uncommitted_reader(), sought[i]->copy.target, at_target[i]);
@@ -177,7 +180,7 @@ asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
   std::vector<RecordCount> counts;
   std::vector<OffsetPair> noted;
   for (size_t i = 0; i < sought.size(); ++i) {
-    noted.push_back(sought[i]->note.next);
+    noted.push_back(sought[i]->checkpoint.next);
     counts.push_back({sought[i], Offset{at_target[i].records}, std::nullopt, read[i]});
   }
   co_await CountRestoredRecords(io_, source_, counts);
@@ -189,7 +192,7 @@ asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
       OnFailure(partition, judged, lost.at(&partition));
       continue;
     }
-    at_target[i].MoveCheckpoint(partition.note);
+    at_target[i].MoveCheckpoint(partition.checkpoint);
     found.push_back(&partition);
   }
   co_return co_await Resume(std::move(found), lost);
@@ -198,11 +201,11 @@ asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
 asio::awaitable<absl::Status> RecordRestore::Resume(std::vector<RestoredPartition*> found, const Lost& lost) {
   for (RestoredPartition* const partition : found) {
     if (!lost.at(partition).must_jump) continue;
-    ++partition->note.producer.producer_epoch;
-    partition->note.epoch_start = partition->note.next.target;
-    partition->is_note_stored = false;
+    ++partition->checkpoint.producer.producer_epoch;
+    partition->checkpoint.epoch_start = partition->checkpoint.next.target;
+    partition->is_checkpoint_stored = false;
   }
-  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedCheckpoints(target_, partitions_));
   for (RestoredPartition* const partition : found) Attach(*partition);
   pump_.UseLeaders();
   co_return absl::OkStatus();
@@ -211,7 +214,7 @@ asio::awaitable<absl::Status> RecordRestore::Resume(std::vector<RestoredPartitio
 absl::Status RecordRestore::CheckSameTopic(const RestoredPartition& partition) const {
   const auto topic = target_.metadata().topics.find(partition.copy.target.topic);
   if (topic == target_.metadata().topics.end() ||
-      !AreDifferentTopics(topic->second.topic_id, partition.note.target_topic_id))
+      !AreDifferentTopics(topic->second.topic_id, partition.checkpoint.target_topic_id))
     return absl::OkStatus();
   constexpr char kIsNew[] = "its topic was deleted and created again";
   if (!appends_) return NotOnlyRestored(kIsNew);
@@ -223,10 +226,10 @@ asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partiti
   SLIP_CO_RETURN_IF_ERROR(CheckSameTopic(partition));
   if (!end.ok()) co_return end.status();
   std::optional<ProducerStamp> after_last;
-  if (*end > partition.note.epoch_start) {
+  if (*end > partition.checkpoint.epoch_start) {
     SLIP_CO_ASSIGN_OR_RETURN(after_last, co_await ReadNextProducer(target_.reader(), name, *end));
   }
-  if (partition.note.ExplainsEnd(*end, after_last)) co_return absl::OkStatus();
+  if (partition.checkpoint.ExplainsEnd(*end, after_last)) co_return absl::OkStatus();
   co_return NotOnlyRestored(absl::StrCat("below offset ", end->value, " it has other records than the restore wrote"));
 }
 
@@ -245,12 +248,12 @@ void RecordRestore::OnFailure(RestoredPartition& partition, const absl::Status& 
 }
 
 void RecordRestore::Attach(RestoredPartition& partition) {
-  const RestoreNote& note = partition.note;
-  ProducerStamp producer = note.producer;
-  producer.base_sequence = SequenceAfter(0, note.next.target - note.epoch_start);
-  const Offset end = appends_ ? note.append->checkpoint : note.next.target;
+  const RestoreCheckpoint& checkpoint = partition.checkpoint;
+  ProducerStamp producer = checkpoint.producer;
+  producer.base_sequence = SequenceAfter(0, checkpoint.next.target - checkpoint.epoch_start);
+  const Offset end = appends_ ? checkpoint.append->counted_to : checkpoint.next.target;
   pump_.Seek(partition.copy,
-             {.source_next = note.next.source, .last_epoch = {}, .target_end = end, .producer = producer});
+             {.source_next = checkpoint.next.source, .last_epoch = {}, .target_end = end, .producer = producer});
   pump_.Attach(partition.copy, producer);
   partition.copy.BecomeRunning();
 }
@@ -259,10 +262,10 @@ bool RecordRestore::FinishPartitions() {
   bool are_all_done = true;
   for (auto& [name, partition] : partitions_) {
     MirroredPartition& copy = partition.copy;
-    if (partition.note.step != RestoreStep::kWriting || copy.needs_help()) continue;
+    if (partition.checkpoint.step != RestoreStep::kWriting || copy.needs_help()) continue;
     const absl::Status unreadable = source_.FailureOf(name);
     if (!unreadable.ok()) pump_.Sync();  // the records before the damage may be on their way
-    partition.note.has_hole |= source_.HasHole(name);
+    partition.checkpoint.has_hole |= source_.HasHole(name);
     const bool is_idle = copy.state() == MirrorState::kRunning && copy.unconfirmed_bytes == 0;
     if (is_idle && copy.has_everything()) {
       pump_.Detach(copy);

@@ -16,11 +16,12 @@ namespace slipstream {
 // Used on one thread.
 class RecordRestore final : private RecordPumps::Owner {
  public:
-  // All outlive this. REQUIRES: each partition has a note with a producer. All are those of an append, or none.
+  // All outlive this. REQUIRES: each partition has a checkpoint with a producer. All are those of an append, or none.
   RecordRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target, FixedSource& source,
                 RestoredPartitions& partitions);
 
-  // Runs until each partition is written or needs help, and stores the notes. Calls `on_progress` 50 times a second.
+  // Runs until each partition is written or needs help, and stores the checkpoints.
+  // Calls `on_progress` 50 times a second.
   asio::awaitable<absl::Status> Run(const std::function<void()>& on_progress);
 
  private:
@@ -61,7 +62,7 @@ class RecordRestore final : private RecordPumps::Owner {
   bool wants_refresh_ = false, has_copied_ = false;
 };
 
-// Stores the notes that have changed.
-asio::awaitable<absl::Status> StoreChangedNotes(RestoreTarget& target, RestoredPartitions& partitions);
+// Stores the checkpoints that have changed.
+asio::awaitable<absl::Status> StoreChangedCheckpoints(RestoreTarget& target, RestoredPartitions& partitions);
 
 }  // namespace slipstream

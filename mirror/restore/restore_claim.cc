@@ -127,7 +127,7 @@ asio::awaitable<void> RestoreClaim::Release() {
 }
 
 asio::awaitable<absl::Status> BeginWithClaim(asio::io_context& io, const ClientConfig& client, RestoreTarget& target,
-                                             const StoreFirstNotesOf& store) {
+                                             const StoreFirstCheckpointsOf& store) {
   ProducerStamp producer;
   const RestoreTarget::Step get_id = [&]() -> asio::awaitable<absl::Status> {
     const absl::StatusOr<ProducerStamp> given = co_await target.admin().NewProducerId(BrokerId());
@@ -136,7 +136,7 @@ asio::awaitable<absl::Status> BeginWithClaim(asio::io_context& io, const ClientC
                                               : given.status();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await target.Persist(get_id));
-  if (target.refuses_notes()) co_return co_await store(producer);
+  if (target.refuses_checkpoints()) co_return co_await store(producer);
 
   RestoreClaim claim(io, client, target);
   const absl::Status claimed = co_await claim.Take();

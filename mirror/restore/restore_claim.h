@@ -1,8 +1,9 @@
 // The right to begin partitions, which one restore has at a time: the only member of a group.
 //
-// OffsetCommit has no compare-and-set, so two restores could both find a partition without a note, and write it with
-// two producer ids. Once the note is stored, all runs use its producer id, and the target drops what it has already. So
-// a restore holds the claim only from reading the notes to storing its own, and a run that resumes needs none.
+// OffsetCommit has no compare-and-set, so two restores could both find a partition without a checkpoint, and write it
+// with two producer ids. Once the checkpoint is stored, all runs use its producer id, and the target drops what it has
+// already. So a restore holds the claim only from reading the checkpoints to storing its own, and a run that resumes
+// needs none.
 #pragma once
 
 #include <chrono>
@@ -17,7 +18,7 @@
 
 namespace slipstream {
 
-// Another group than that of the notes: while a group has members, it refuses the commits of others.
+// Another group than that of the checkpoints: while a group has members, it refuses the commits of others.
 inline constexpr char kRestoreClaimGroup[] = "slipstream-mirror-restores-claim";
 
 // Used by one coroutine at a time.
@@ -57,8 +58,8 @@ class RestoreClaim {
 };
 
 // Gets a new producer id, and calls `store` with it while it holds the claim. Warns if the target gives none.
-using StoreFirstNotesOf = std::function<asio::awaitable<absl::Status>(ProducerStamp)>;
+using StoreFirstCheckpointsOf = std::function<asio::awaitable<absl::Status>(ProducerStamp)>;
 asio::awaitable<absl::Status> BeginWithClaim(asio::io_context& io, const ClientConfig& client, RestoreTarget& target,
-                                             const StoreFirstNotesOf& store);
+                                             const StoreFirstCheckpointsOf& store);
 
 }  // namespace slipstream

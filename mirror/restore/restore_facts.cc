@@ -27,12 +27,13 @@ TopicFacts ExpectRestoredTopic(const std::string& name, const RestoredTopic& res
 }
 
 CopyNote CopyNoteOfRestored(const RestoredPartition& partition) {
-  const RestoreNote& note = partition.note;
+  const RestoreCheckpoint& checkpoint = partition.checkpoint;
   CopyNote copy;
-  copy.pairs = {{note.next.source, note.next.target}, {partition.start, note.first}};
-  // A restore that is still writing has sent more than its last note says.
-  copy.sent_to = note.step == RestoreStep::kWriting ? Offset{std::numeric_limits<int64_t>::max()} : note.next.target;
-  if (note.has_hole) copy.hole_excuse = "--accept-gaps";
+  copy.pairs = {{checkpoint.next.source, checkpoint.next.target}, {partition.start, checkpoint.first}};
+  // A restore that is still writing has sent more than its last checkpoint says.
+  copy.sent_to =
+      checkpoint.step == RestoreStep::kWriting ? Offset{std::numeric_limits<int64_t>::max()} : checkpoint.next.target;
+  if (checkpoint.has_hole) copy.hole_excuse = "--accept-gaps";
   return copy;
 }
 
@@ -40,14 +41,14 @@ CopyNote CopyNoteOfRestored(const RestoredPartition& partition) {
 AuditedOffset ExpectRestoredOffset(const RestoredPartition& partition, Offset committed, Offset end) {
   AuditedOffset offset;
   offset.partition = partition.copy.target;
-  // Without a note, only the same records at the same offsets can prove the partition.
+  // Without a checkpoint, only the same records at the same offsets can prove the partition.
   if (!partition.is_begun()) {
     offset.place.lowest = std::min(committed, end);
     offset.place.highest = std::max(committed, partition.start);
     return offset;
   }
-  offset.is_copied = partition.note.step != RestoreStep::kWriting;
-  if (offset.is_copied && partition.note.places)
+  offset.is_copied = partition.checkpoint.step != RestoreStep::kWriting;
+  if (offset.is_copied && partition.checkpoint.places)
     offset.place.lowest = offset.place.highest = partition.PlaceOf(committed);
   else
     offset.place = CopyNoteOfRestored(partition).PlaceOf(committed);
@@ -57,22 +58,22 @@ AuditedOffset ExpectRestoredOffset(const RestoredPartition& partition, Offset co
 }  // namespace
 
 AuditFacts ExpectRestored(const RestoreOrder& order, const RestoredPartitions& partitions,
-                          const RestoreTarget::Notes& earlier) {
+                          const RestoreTarget::Checkpoints& earlier) {
   std::map<std::string, TopicFacts> topics;
   for (const auto& [name, restored] : order.topics) topics.emplace(name, ExpectRestoredTopic(name, restored));
   std::map<std::string, GroupFacts> groups;
   for (const auto& [name, partition] : partitions) {
-    const RestoreNote& note = partition.note;
+    const RestoreCheckpoint& checkpoint = partition.checkpoint;
     const auto before = earlier.find(partition.copy.target);
     const bool was_finished = before != earlier.end() && before->second.is_handed_over();
     TopicFacts& topic = topics.at(name.topic);
     topic.is_handed_over &= was_finished;
     topic.share->insert(name.partition);
     // Only reading a restore point shows where its batches end: open transactions get markers, and ranges may be lost.
-    const Offset end = note.step == RestoreStep::kWriting ? order.ends.at(name) : note.next.source;
+    const Offset end = checkpoint.step == RestoreStep::kWriting ? order.ends.at(name) : checkpoint.next.source;
     topic.source->partitions[name.partition] = LogEnds{partition.start, end};
     if (partition.is_begun()) {
-      topic.copy_id = note.target_topic_id;
+      topic.copy_id = checkpoint.target_topic_id;
       CopyNote& copy = topic.notes[name.partition] = CopyNoteOfRestored(partition);
       if (was_finished) copy.sent_to = Offset{std::numeric_limits<int64_t>::max()};
     }

@@ -7,10 +7,10 @@
 
 namespace slipstream {
 
-// Returns the facts of the restore point and of the notes; the target is still to be asked. `earlier`: the notes that
-// this run has found. Clients may have used the partitions and groups that these call finished.
+// Returns the facts of the restore point and of the checkpoints; the target is still to be asked. `earlier`: the
+// checkpoints that this run has found. Clients may have used the partitions and groups that these call finished.
 AuditFacts ExpectRestored(const RestoreOrder& order, const RestoredPartitions& partitions,
-                          const RestoreTarget::Notes& earlier);
+                          const RestoreTarget::Checkpoints& earlier);
 
 // Lets the topic have the retention of the restore point, or a longer one. Records that it has deleted are still a
 // finding, unless `may_have_expired`. REQUIRES: the target was asked for the topic's settings.

@@ -1,4 +1,4 @@
-// The cluster that a restore writes to: its metadata, its admin, and the notes of restores.
+// The cluster that a restore writes to: its metadata, its admin, and the checkpoints of restores.
 #pragma once
 
 #include <functional>
@@ -11,32 +11,32 @@
 
 #include "fetcher/client/partition_reader.h"
 #include "mirror/mirror_clusters.h"
-#include "mirror/restore/restore_note.h"
+#include "mirror/restore/restore_checkpoint.h"
 
 namespace slipstream {
 
-inline constexpr char kRestoreNotesGroup[] = "slipstream-mirror-restores";
-inline constexpr char kAppendNotesGroup[] = "slipstream-mirror-restores-appends";
+inline constexpr char kRestoreCheckpointsGroup[] = "slipstream-mirror-restores";
+inline constexpr char kAppendCheckpointsGroup[] = "slipstream-mirror-restores-appends";
 
 // Used by one coroutine at a time.
 class RestoreTarget {
  public:
   using Step = std::function<asio::awaitable<absl::Status>()>;
-  using Notes = std::map<TopicPartition, RestoreNote>;  // by the target's names
+  using Checkpoints = std::map<TopicPartition, RestoreCheckpoint>;  // by the target's names
   struct Commit {
     TopicPartition partition;
     Offset offset;
     std::string metadata;
   };
   enum class CommitKind : uint8_t {
-    kNotes,  // asks the target to keep them, and waits for the coordinator
-    kGroup,  // returns a retriable error instead of waiting. Only such calls may overlap
+    kCheckpoints,  // asks the target to keep them, and waits for the coordinator
+    kGroup,        // returns a retriable error instead of waiting. Only such calls may overlap
   };
 
   RestoreTarget(asio::io_context& io, const MirroredCluster& cluster, MirrorNotices notice);
 
-  // Finds the cluster, and reads the notes about its present topics. With `only_looks` it asks for them only if their
-  // group is listed: the first question for a coordinator creates __consumer_offsets.
+  // Finds the cluster, and reads the checkpoints of its present topics. With `only_looks` it asks for them only if
+  // their group is listed: the first question for a coordinator creates __consumer_offsets.
   asio::awaitable<absl::Status> Open(bool only_looks);
   void Close();
   asio::awaitable<absl::Status> Refresh();
@@ -46,20 +46,21 @@ class RestoreTarget {
   asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits,
                                                             CommitKind kind);
 
-  const Notes& notes() const { return notes_; }  // as Open has read them
-  // Reads the notes of appends, which need them. `only_looks` is as for Open.
+  const Checkpoints& checkpoints() const { return checkpoints_; }  // as Open has read them
+  // Reads the checkpoints of appends, which need them. `only_looks` is as for Open.
   asio::awaitable<absl::Status> ReadAppends(bool only_looks);
-  const Notes& appends() const { return appends_; }
-  // Forgets `notes` where their partitions of a topic have no record left, so that a restore begins again there.
+  const Checkpoints& appends() const { return appends_; }
+  // Forgets `checkpoints` where their partitions of a topic have no record left, so that a restore begins again there.
   // Returns the topics that have deleted a part of their restored records.
-  asio::awaitable<absl::StatusOr<std::set<std::string>>> ForgetEmptiedTopics(Notes notes);
-  // Reads the notes again. Returns the topic of one of these partitions that another restore has begun since Open.
+  asio::awaitable<absl::StatusOr<std::set<std::string>>> ForgetEmptiedTopics(Checkpoints checkpoints);
+  // Reads the checkpoints again.
+  // Returns the topic of one of these partitions that another restore has begun since Open.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> FindBegunByOther(std::vector<TopicPartition> partitions);
-  bool refuses_notes() const { return refuses_notes_; }
+  bool refuses_checkpoints() const { return refuses_checkpoints_; }
   // A refusal is no error: the user hears once that this run cannot be resumed.
-  asio::awaitable<absl::Status> StoreNotes(Notes notes);
+  asio::awaitable<absl::Status> StoreCheckpoints(Checkpoints checkpoints);
   // A refusal is an error. kAlreadyExists: another append has begun in one of the partitions since ReadAppends.
-  asio::awaitable<absl::Status> StoreAppends(Notes notes);
+  asio::awaitable<absl::Status> StoreAppends(Checkpoints checkpoints);
 
   const ClusterMetadata& metadata() const { return cluster_.metadata(); }
   Admin& admin() { return admin_; }
@@ -69,10 +70,10 @@ class RestoreTarget {
   void Warn(std::string text) const { notice_({.severity = NoticeSeverity::kWarning, .text = std::move(text)}); }
 
  private:
-  asio::awaitable<absl::Status> ReadNotes(bool only_if_listed);
-  asio::awaitable<absl::StatusOr<Notes>> ReadAllNotes();  // also those of deleted topics
-  asio::awaitable<absl::StatusOr<Notes>> ReadPresentAppends();
-  void RefuseNotes(const absl::Status& why);
+  asio::awaitable<absl::Status> ReadCheckpoints(bool only_if_listed);
+  asio::awaitable<absl::StatusOr<Checkpoints>> ReadAllCheckpoints();  // also those of deleted topics
+  asio::awaitable<absl::StatusOr<Checkpoints>> ReadPresentAppends();
+  void RefuseCheckpoints(const absl::Status& why);
 
   const MirrorNotices notice_;
   LoginWatch login_;
@@ -80,10 +81,10 @@ class RestoreTarget {
   Admin admin_;
   PartitionReader reader_, uncommitted_reader_;
   InterruptibleSleep pause_;
-  Notes notes_, appends_;
-  std::set<std::pair<std::string, int64_t>> void_producers_;  // of the notes of deleted and emptied topics
-  size_t note_bytes_max_ = 4096;  // the brokers' default for offset.metadata.max.bytes; 0 if they take less
-  bool refuses_notes_ = false;
+  Checkpoints checkpoints_, appends_;
+  std::set<std::pair<std::string, int64_t>> void_producers_;  // of the checkpoints of deleted and emptied topics
+  size_t checkpoint_bytes_max_ = 4096;  // the brokers' default for offset.metadata.max.bytes; 0 if they take less
+  bool refuses_checkpoints_ = false;
 };
 
 }  // namespace slipstream

@@ -26,12 +26,12 @@ struct GroupCommits {
 std::map<std::string, GroupCommits> CommitsByGroup(RestoredPartitions& partitions) {
   std::map<std::string, GroupCommits> groups;
   for (auto& [name, partition] : partitions) {
-    const RestoreNote& note = partition.note;
-    if (note.step != RestoreStep::kConfigured) continue;
+    const RestoreCheckpoint& checkpoint = partition.checkpoint;
+    if (checkpoint.step != RestoreStep::kConfigured) continue;
     for (const RestoredCommit& commit : partition.commits) {
-      if (!commit.is_chosen || !note.LacksGroup(commit.group)) continue;
+      if (!commit.is_chosen || !checkpoint.LacksGroup(commit.group)) continue;
       const Offset place = partition.PlaceOf(commit.offset);
-      const bool keeps_distances = note.next.target - place == note.next.source - commit.offset;
+      const bool keeps_distances = checkpoint.next.target - place == checkpoint.next.source - commit.offset;
       groups[commit.group].commits.push_back(
           {partition.copy.target, place, MetadataAtTarget(commit.metadata, keeps_distances)});
       groups[commit.group].partitions.push_back(&partition);
@@ -41,13 +41,13 @@ std::map<std::string, GroupCommits> CommitsByGroup(RestoredPartitions& partition
 }
 
 void NoteGroupAsSet(const std::string& group, RestoredPartition& partition) {
-  std::optional<std::set<uint32_t>>& unset = partition.note.unset_groups;
+  std::optional<std::set<uint32_t>>& unset = partition.checkpoint.unset_groups;
   if (!unset) {
     unset.emplace();
     for (const RestoredCommit& commit : partition.commits) unset->insert(HashOfWords(commit.group));
   }
   unset->erase(HashOfWords(group));
-  partition.is_note_stored = false;
+  partition.is_checkpoint_stored = false;
 }
 
 asio::awaitable<absl::StatusOr<KafkaError>> TryToCommitGroup(RestoreTarget& target, const std::string& group,
@@ -106,7 +106,8 @@ asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& tar
     for (std::vector<std::string>& some : parts) {
       const absl::Status restored = co_await AskAtOnce(target.admin().io(), std::move(some), restore);
       unavailable.Update(restored);
-      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target, partitions));  // their consumers may start at once
+      SLIP_CO_RETURN_IF_ERROR(
+          co_await StoreChangedCheckpoints(target, partitions));  // their consumers may start at once
     }
     co_return unavailable;
   };
@@ -115,12 +116,12 @@ asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& tar
 }
 
 void NoteMissingOffsets(const std::vector<GroupFacts>& groups, RestoredPartitions& partitions) {
-  std::map<TopicPartition, RestoreNote*> notes;
-  for (auto& [name, partition] : partitions) notes[partition.copy.target] = &partition.note;
+  std::map<TopicPartition, RestoreCheckpoint*> checkpoints;
+  for (auto& [name, partition] : partitions) checkpoints[partition.copy.target] = &partition.checkpoint;
   for (const GroupFacts& group : groups) {
     if (!group.copy_read.ok() || group.runs_at_copy.value_or(false)) continue;
     for (const AuditedOffset& offset : *group.offsets)
-      if (auto& unset = notes.at(offset.partition)->unset_groups; !offset.copy && unset)
+      if (auto& unset = checkpoints.at(offset.partition)->unset_groups; !offset.copy && unset)
         unset->insert(HashOfWords(group.name));
   }
 }

@@ -20,8 +20,8 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(Res
 struct RestoredGroups {
   size_t set = 0, refused = 0;
 };
-// Commits the chosen offsets that the notes call unset, in partitions whose topics are configured. Updates the notes,
-// and reports each group that the target refuses.
+// Commits the chosen offsets that the checkpoints call unset, in partitions whose topics are configured. Updates the
+// checkpoints, and reports each group that the target refuses.
 asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& target, RestoredPartitions& partitions);
 // Notes the offsets as unset that the target lacks, such as those of a deleted group.
 void NoteMissingOffsets(const std::vector<GroupFacts>& groups, RestoredPartitions& partitions);

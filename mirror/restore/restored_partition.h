@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "mirror/mirrored_partition.h"
-#include "mirror/restore/restore_note.h"
+#include "mirror/restore/restore_checkpoint.h"
 #include "mirror/restore/restore_order.h"
 
 namespace slipstream {
@@ -19,26 +19,27 @@ struct RestoredPartition {
   MirroredPartition copy;
   const Offset start;  // at the source
   std::vector<RestoredCommit> commits;
-  RestoreNote note;
-  bool is_note_stored = true;
+  RestoreCheckpoint checkpoint;
+  bool is_checkpoint_stored = true;
   bool is_compacted = false;  // at the target, which then refuses records without a key
 
-  bool is_begun() const { return note.producer.producer_id >= 0; }
+  bool is_begun() const { return checkpoint.producer.producer_id >= 0; }
 
-  // Moves the note back to this place. REQUIRES: it is the start, or the note has the places of the groups below it.
+  // Moves the checkpoint back to this place. REQUIRES: it is the start, or the checkpoint has the places of the groups
+  // below it.
   void Rewind(const OffsetPair& to);
-  // Moves the note after these records. The groups that read one of them next get their places.
+  // Moves the checkpoint after these records. The groups that read one of them next get their places.
   void Pass(const OffsetRun& run);
   // Passes records that the target has confirmed at these offsets.
   void Confirm(const OffsetRun& run);
   // Notes that all records are passed.
   void Finish(Offset source_end);
   void BecomeConfigured();  // REQUIRES: it has all records
-  // Returns where a group at this offset of the source continues. REQUIRES: the note has all places.
+  // Returns where a group at this offset of the source continues. REQUIRES: the checkpoint has all places.
   Offset PlaceOf(Offset committed) const;
 
  private:
-  Offset PlaceWithoutHoles(Offset committed) const { return note.first + (std::max(committed, start) - start); }
+  Offset PlaceWithoutHoles(Offset committed) const { return checkpoint.first + (std::max(committed, start) - start); }
 
   void Place(Offset below, const OffsetPair& next);
 

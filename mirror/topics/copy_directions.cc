@@ -44,12 +44,12 @@ absl::Status UnprovenDirection(absl::string_view why) {
 }  // namespace
 
 CopyDirections::CopyDirections(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                               const MirroredPartitions& partitions, PositionNotes& positions)
+                               const MirroredPartitions& partitions, CheckpointKeeper& checkpoints)
     : tasks_(owner),
       config_(config),
       clusters_(clusters),
       partitions_(partitions),
-      positions_(positions),
+      checkpoints_(checkpoints),
       source_(tasks_, config.source.client, clusters.source(), "source"),
       target_(tasks_, config.target.client, clusters.target(), "target"),
       source_records_(tasks_, config.source.client, clusters.source(), "source"),
@@ -104,7 +104,7 @@ asio::awaitable<void> CopyDirections::Run() {
 
 asio::awaitable<void> CopyDirections::StoreLast() {
   const absl::Status updated = co_await Update(/*compares=*/false);
-  updated.IgnoreError();  // the next run has the positions, or asks the user
+  updated.IgnoreError();  // the next run has the checkpoints, or asks the user
 }
 
 void CopyDirections::Claim(const std::string& to, Copy& copy) {
@@ -171,35 +171,35 @@ asio::awaitable<absl::Status> CopyDirections::Prove(std::string from, std::strin
       co_return absl::UnavailableError(absl::StrCat("the target does not show topic ", to));
     if (Counts(copy)) co_return absl::OkStatus();
     if (copy.opposite) co_return UnprovenDirection("a mirror has noted that the source has the copy of this topic");
-    if (copy.lacks_positions || copy.is_shown || copy.is_settled)
+    if (copy.lacks_checkpoints || copy.is_shown || copy.is_settled)
       co_return UnprovenDirection("no mirror has noted that the target has the copy of this topic");
-    SLIP_CO_ASSIGN_OR_RETURN(const bool is_shown, co_await ArePositionsProof(from, to));
-    (is_shown ? Of(from, to).is_shown : Of(from, to).lacks_positions) = true;
+    SLIP_CO_ASSIGN_OR_RETURN(const bool is_shown, co_await AreCheckpointsProof(from, to));
+    (is_shown ? Of(from, to).is_shown : Of(from, to).lacks_checkpoints) = true;
   }
 }
 
-asio::awaitable<absl::Status> CopyDirections::ReadOppositePositions() {
-  if (opposite_positions_) co_return absl::OkStatus();
-  std::string group = PositionsGroup(clusters_.target().cluster_id, clusters_.source().cluster_id);
-  absl::StatusOr<NotesByPartition> read = co_await ReadPositionNotes(source_, std::move(group));
+asio::awaitable<absl::Status> CopyDirections::ReadOppositeCheckpoints() {
+  if (opposite_checkpoints_) co_return absl::OkStatus();
+  std::string group = CheckpointsGroup(clusters_.target().cluster_id, clusters_.source().cluster_id);
+  absl::StatusOr<CheckpointsByPartition> read = co_await ReadMirrorCheckpoints(source_, std::move(group));
   if (!read.ok() && !IsWithoutGroups(read.status())) co_return read.status();
-  opposite_positions_ = std::move(read).value_or(NotesByPartition());
+  opposite_checkpoints_ = std::move(read).value_or(CheckpointsByPartition());
   co_return absl::OkStatus();
 }
 
-const PositionNote* CopyDirections::FindOpposite(const TopicPartition& source, const TopicPartition& target) const {
-  const auto found = opposite_positions_->find(source);
-  if (found == opposite_positions_->end() || config_.names.GetsPrefix(source.topic)) return nullptr;
-  const PositionNote& note = found->second;
-  const bool is_other = AreDifferentTopics(note.target_topic_id, IdOfTopicIn(clusters_.source(), source.topic)) ||
-                        AreDifferentTopics(note.source_topic_id, IdOfTopicIn(clusters_.target(), target.topic));
-  return is_other ? nullptr : &note;
+const MirrorCheckpoint* CopyDirections::FindOpposite(const TopicPartition& source, const TopicPartition& target) const {
+  const auto found = opposite_checkpoints_->find(source);
+  if (found == opposite_checkpoints_->end() || config_.names.GetsPrefix(source.topic)) return nullptr;
+  const MirrorCheckpoint& checkpoint = found->second;
+  const bool is_other = AreDifferentTopics(checkpoint.target_topic_id, IdOfTopicIn(clusters_.source(), source.topic)) ||
+                        AreDifferentTopics(checkpoint.source_topic_id, IdOfTopicIn(clusters_.target(), target.topic));
+  return is_other ? nullptr : &checkpoint;
 }
 
-asio::awaitable<absl::StatusOr<bool>> CopyDirections::ArePositionsProof(std::string from, std::string to) {
-  SLIP_CO_RETURN_IF_ERROR(co_await positions_.ReadIfDue());
-  if (!positions_.are_read()) co_return absl::UnavailableError("the mirror's positions cannot be read");
-  SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositePositions());
+asio::awaitable<absl::StatusOr<bool>> CopyDirections::AreCheckpointsProof(std::string from, std::string to) {
+  SLIP_CO_RETURN_IF_ERROR(co_await checkpoints_.ReadIfDue());
+  if (!checkpoints_.are_read()) co_return absl::UnavailableError("the mirror's checkpoints cannot be read");
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
   const Uuid source_id = IdOfTopicIn(clusters_.source(), from), target_id = IdOfTopicIn(clusters_.target(), to);
   const std::string copy_id = RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, source_id);
   std::vector<bool> repaired;
@@ -209,29 +209,29 @@ asio::awaitable<absl::StatusOr<bool>> CopyDirections::ArePositionsProof(std::str
     if (partitions_.contains(source) && partitions_.at(source)->state() == MirrorState::kDiverged) co_return false;
     repaired.push_back(false);
     // A repair drops the older pairs, which show that records were written.
-    const PositionNote* const note = positions_.store().Find(target);
-    if (note == nullptr || !note->older.empty() || note->next.target == Offset{0}) continue;
+    const MirrorCheckpoint* const checkpoint = checkpoints_.store().Find(target);
+    if (checkpoint == nullptr || !checkpoint->older.empty() || checkpoint->next.target == Offset{0}) continue;
     const absl::StatusOr<std::optional<MirrorPosition>> position =
         co_await FindRepairedPosition(source_records_, source, target_records_, target, copy_id, any_producer);
     if (IsRetriable(position.status())) co_return position.status();
     repaired.back() = position.ok() && position->has_value();
   }
-  std::vector<PositionsBothWays> partitions;
+  std::vector<CheckpointsBothWays> partitions;
   partitions.reserve(repaired.size());
   for (TopicPartition source{from, 0}, target{to, 0}; partitions.size() < repaired.size();
        source.partition = ++target.partition) {
-    const PositionNote* note = positions_.store().Find(target);
-    if (note != nullptr &&
-        (AreDifferentTopics(note->source_topic_id, source_id) || AreDifferentTopics(note->target_topic_id, target_id)))
-      note = nullptr;
-    partitions.push_back({note, FindOpposite(source, target), repaired[partitions.size()]});
+    const MirrorCheckpoint* checkpoint = checkpoints_.store().Find(target);
+    if (checkpoint != nullptr && (AreDifferentTopics(checkpoint->source_topic_id, source_id) ||
+                                  AreDifferentTopics(checkpoint->target_topic_id, target_id)))
+      checkpoint = nullptr;
+    partitions.push_back({checkpoint, FindOpposite(source, target), repaired[partitions.size()]});
   }
   co_return HasWrittenLastRecords(partitions);
 }
 
 asio::awaitable<absl::StatusOr<Offset>> CopyDirections::KnownToSourceFrom(TopicPartition source,
                                                                           TopicPartition target) {
-  SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositePositions());
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
   const std::optional<DirectionNote>& opposite = Of(source.topic, target.topic).opposite;
   co_return CopiedFrom(FindOpposite(source, target), opposite && opposite->is_partial);
 }

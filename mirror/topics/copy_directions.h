@@ -8,7 +8,7 @@
 #include <string>
 
 #include "fetcher/client/partition_reader.h"
-#include "mirror/position/position_notes.h"
+#include "mirror/position/checkpoint_keeper.h"
 #include "mirror/topics/direction_note.h"
 
 namespace slipstream {
@@ -18,7 +18,7 @@ class CopyDirections {
  public:
   // All outlive this.
   CopyDirections(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                 const MirroredPartitions& partitions, PositionNotes& positions);
+                 const MirroredPartitions& partitions, CheckpointKeeper& checkpoints);
 
   // Call it at each refresh for each topic that may be written, first before its first record. `is_empty`: nobody had
   // written to it.
@@ -42,9 +42,9 @@ class CopyDirections {
     std::string from;
     uint64_t records_before = 0;  // that this run had copied to earlier topics of that name
     bool was_empty = false;
-    bool is_shown = false;         // by the user, or by its positions
-    bool lacks_positions = false;  // that would show it
-    bool is_settled = false;       // its note has counted in this run, so the run claims it no more
+    bool is_shown = false;           // by the user, or by its checkpoints
+    bool lacks_checkpoints = false;  // that would show it
+    bool is_settled = false;         // its note has counted in this run, so the run claims it no more
     std::chrono::steady_clock::time_point compared_at;
     std::optional<DirectionNote> note, opposite;  // as last read or written
   };
@@ -58,20 +58,20 @@ class CopyDirections {
   // Reads the target's notes, and writes those that are missing. Reads the source's too if `compares`, or for a claim.
   asio::awaitable<absl::Status> Update(bool compares);
   asio::awaitable<absl::Status> Write(Notes notes);
-  asio::awaitable<absl::Status> ReadOppositePositions();
-  const PositionNote* FindOpposite(const TopicPartition& source, const TopicPartition& target) const;
-  asio::awaitable<absl::StatusOr<bool>> ArePositionsProof(std::string from, std::string to);
+  asio::awaitable<absl::Status> ReadOppositeCheckpoints();
+  const MirrorCheckpoint* FindOpposite(const TopicPartition& source, const TopicPartition& target) const;
+  asio::awaitable<absl::StatusOr<bool>> AreCheckpointsProof(std::string from, std::string to);
 
   TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;
   const MirroredPartitions& partitions_;
-  PositionNotes& positions_;
+  CheckpointKeeper& checkpoints_;
   Admin source_, target_;
   PartitionReader source_records_, target_records_;
   InterruptibleSleep pause_;
   std::map<std::string, Copy> copies_;  // by the target's names
-  std::optional<NotesByPartition> opposite_positions_;
+  std::optional<CheckpointsByPartition> opposite_checkpoints_;
   bool is_due_ = false, changes_nothing_ = false;
 };
 

@@ -13,8 +13,9 @@ namespace {
 
 constexpr int64_t kDirectionTurnMax = std::numeric_limits<int32_t>::max();  // so that the next one cannot overflow
 
-bool ShowsWrittenRecords(const PositionNote* note) {
-  return note != nullptr && !note->older.empty() && note->older.back().target < note->next.target;
+bool ShowsWrittenRecords(const MirrorCheckpoint* checkpoint) {
+  return checkpoint != nullptr && !checkpoint->older.empty() &&
+         checkpoint->older.back().target < checkpoint->next.target;
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ std::optional<DirectionNote> ParseDirectionNote(absl::string_view text) {
   return note;
 }
 
-bool HasWrittenLastRecords(const std::vector<PositionsBothWays>& partitions) {
+bool HasWrittenLastRecords(const std::vector<CheckpointsBothWays>& partitions) {
   bool has_written = false;
   for (const auto& [forward, opposite, ends_with_repair] : partitions) {
     const bool is_written = forward != nullptr && (ends_with_repair || ShowsWrittenRecords(forward));
@@ -57,9 +58,9 @@ bool HasWrittenLastRecords(const std::vector<PositionsBothWays>& partitions) {
   return has_written;
 }
 
-Offset CopiedFrom(const PositionNote* position, bool is_partial) {
-  if (position == nullptr) return Offset{is_partial ? std::numeric_limits<int64_t>::max() : 0};
-  const OffsetPair oldest = position->older.empty() ? position->next : position->older.back();
+Offset CopiedFrom(const MirrorCheckpoint* checkpoint, bool is_partial) {
+  if (checkpoint == nullptr) return Offset{is_partial ? std::numeric_limits<int64_t>::max() : 0};
+  const OffsetPair oldest = checkpoint->older.empty() ? checkpoint->next : checkpoint->older.back();
   // Any other pair is that of a failback, or older ones were dropped.
   return oldest.target == Offset{0} || is_partial ? oldest.source : Offset{0};
 }

@@ -1,4 +1,4 @@
-// Which of two topics is the copy of the other: the note that says so, and what positions show without one. Pure.
+// Which of two topics is the copy of the other: the note that says so, and what checkpoints show without one. Pure.
 #pragma once
 
 #include <absl/strings/string_view.h>
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 
 namespace slipstream {
 
@@ -31,17 +31,17 @@ std::string PrintDirectionNote(const DirectionNote& note);  // "from=NAME@CLUSTE
 std::optional<DirectionNote> ParseDirectionNote(absl::string_view text);
 
 // What the mirrors of both directions have noted about one partition; nullptr: nothing.
-struct PositionsBothWays {
-  const PositionNote* forward = nullptr;
-  const PositionNote* opposite = nullptr;
+struct CheckpointsBothWays {
+  const MirrorCheckpoint* forward = nullptr;
+  const MirrorCheckpoint* opposite = nullptr;
   bool ends_with_repair = false;  // the target ends with a tombstone of a repair from this source
 };
 // Returns true if a mirror from this source wrote the last records of a partition, and one in the opposite direction
-// those of none. A swapped mirror notes positions too, but has no record to write.
-bool HasWrittenLastRecords(const std::vector<PositionsBothWays>& partitions);
+// those of none. A swapped mirror stores checkpoints too, but has no record to write.
+bool HasWrittenLastRecords(const std::vector<CheckpointsBothWays>& partitions);
 
 // Returns the offset of an original from which its copy has got all records. After a failback that copy is the source,
-// and its log begins at 0 whatever it has left out. `position`: of the copy; nullptr: it is deleted.
-Offset CopiedFrom(const PositionNote* position, bool is_partial);
+// and its log begins at 0 whatever it has left out. `checkpoint`: of the copy; nullptr: it is deleted.
+Offset CopiedFrom(const MirrorCheckpoint* checkpoint, bool is_partial);
 
 }  // namespace slipstream

@@ -19,12 +19,12 @@ constexpr std::chrono::milliseconds kLookAtGroupPasses{50};
 }  // namespace
 
 PurgeFollower::PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                             const MirroredPartitions& partitions, const PositionNotes& notes,
+                             const MirroredPartitions& partitions, const CheckpointKeeper& checkpoints,
                              CopyDirections& directions, GroupSync& groups, const MirrorNotices& notice)
     : tasks_(owner),
       config_(config),
       partitions_(partitions),
-      notes_(notes),
+      checkpoints_(checkpoints),
       directions_(directions),
       groups_(groups),
       notice_(notice),
@@ -71,9 +71,9 @@ PurgeFollower::Starts PurgeFollower::Plan(const PartitionReader::Offsets& source
     const MirroredPartition& partition = *found->second;
     // Only a fetch shows that the source still has the same topic.
     if (partition.state() != MirrorState::kRunning || !partition.knows_lag() || !partition.fetch_refusal.ok()) continue;
-    const PositionNote* const note = notes_.FindStored(partition);
-    if (note == nullptr || *start == Offset{0}) continue;
-    planned[name] = TranslateByNote(*note, std::min(*start, note->next.source)).lowest;
+    const MirrorCheckpoint* const checkpoint = checkpoints_.FindStored(partition);
+    if (checkpoint == nullptr || *start == Offset{0}) continue;
+    planned[name] = TranslateByCheckpoint(*checkpoint, std::min(*start, checkpoint->next.source)).lowest;
   }
   return planned;
 }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "mirror/groups/group_sync.h"
-#include "mirror/position/position_notes.h"
+#include "mirror/position/checkpoint_keeper.h"
 #include "mirror/topics/copy_directions.h"
 
 namespace slipstream {
@@ -17,7 +17,7 @@ class PurgeFollower {
  public:
   // All outlive this.
   PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                const MirroredPartitions& partitions, const PositionNotes& notes, CopyDirections& directions,
+                const MirroredPartitions& partitions, const CheckpointKeeper& checkpoints, CopyDirections& directions,
                 GroupSync& groups, const MirrorNotices& notice);
 
   // Calls Follow every 10 seconds, until the owner is cancelled.
@@ -29,7 +29,7 @@ class PurgeFollower {
   using Starts = std::map<TopicPartition, Offset>;  // new log start offsets of the target, by the source's names
   using Holds = std::map<std::string, std::set<std::string>>;  // by the reason: topics that keep records
 
-  // Returns starts that never pass the stored note, from which a restart counts.
+  // Returns starts that never pass the stored checkpoint, from which a restart counts.
   Starts Plan(const PartitionReader::Offsets& source_starts) const;
   // Both remove starts, and add the reasons to `holds`. Their arguments outlive the call.
   asio::awaitable<absl::Status> SpareOriginals(Starts& starts, Holds& holds);
@@ -41,7 +41,7 @@ class PurgeFollower {
   TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirroredPartitions& partitions_;
-  const PositionNotes& notes_;
+  const CheckpointKeeper& checkpoints_;
   CopyDirections& directions_;
   GroupSync& groups_;
   const MirrorNotices& notice_;

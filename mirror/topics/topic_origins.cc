@@ -145,14 +145,14 @@ asio::awaitable<void> TopicOrigins::Look() {
   if (!looked.ok()) co_return Report(looked);
   const auto is_copied_back = [&](const auto& topic) { return topic.second.origins.contains(target_.cluster_id); };
   if (std::ranges::any_of(at_source_, is_copied_back)) co_await LookAtTarget();  // which has `stopped`
-  circles_.clear();
+  loops_.clear();
   const std::set<std::string> left_out_before = std::exchange(left_out_, {});
   for (const auto& [topic, note] : at_source_) {
     const auto target = note.origins.find(target_.cluster_id);
     if (target == note.origins.end()) continue;
     if (config_.names.Of(topic) != topic && !GoesBack(topic, note)) left_out_.insert(topic);
-    const Circle circle = IsLeftOut(topic) ? Circle::kClosed : Watch(topic, note, target->second);
-    if (circle != Circle::kNone) circles_[topic] = circle;
+    const ReplicationLoop loop = IsLeftOut(topic) ? ReplicationLoop::kClosed : Watch(topic, note, target->second);
+    if (loop != ReplicationLoop::kNone) loops_[topic] = loop;
   }
   // A run whose only topic is left out says so itself.
   if (left_out_.empty() || (config_.topics.size() == 1 && config_.mirror_maker.source.empty() && !changes_nothing_))
@@ -171,7 +171,8 @@ bool TopicOrigins::GoesBack(const std::string& topic, const TopicNote& note) con
   return copy == topic || target_.topics.contains(copy);
 }
 
-Circle TopicOrigins::Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign) {
+ReplicationLoop TopicOrigins::Watch(const std::string& topic, const TopicNote& note,
+                                    std::chrono::sys_seconds last_sign) {
   const auto now = std::chrono::steady_clock::now();
   Sign& sign = signs_.try_emplace(topic, last_sign, now).first->second;
   if (sign.last != last_sign) sign = {last_sign, now, true};
@@ -181,9 +182,9 @@ Circle TopicOrigins::Watch(const std::string& topic, const TopicNote& note, std:
   const bool has_ended = note.ended.contains(target_.cluster_id) && GoesBack(topic, note);
   if (has_ended || is_known || now - sign.seen_at >= kMirrorIsRunning) {
     at_target_[copy].stopped = last_sign;  // for the next Store
-    return Circle::kNone;
+    return ReplicationLoop::kNone;
   }
-  return sign.has_changed ? Circle::kClosed : Circle::kUnclear;
+  return sign.has_changed ? ReplicationLoop::kClosed : ReplicationLoop::kUnclear;
 }
 
 asio::awaitable<void> TopicOrigins::LookAtTarget() {
@@ -258,7 +259,7 @@ void TopicOrigins::Report(const absl::Status& result) {
   if (result.ok() || absl::IsUnavailable(result) || absl::IsUnimplemented(result) || tasks_.cancelled() ||
       std::exchange(reported_, true))
     return;
-  notice_({.text = absl::StrCat("circles of mirrors over a third cluster are not recognised: ", result.message())});
+  notice_({.text = absl::StrCat("replication loops over a third cluster are not recognised: ", result.message())});
 }
 
 asio::awaitable<absl::StatusOr<NotesByTopic>> ReadTopicNotes(Admin& cluster, bool only_listed) {
@@ -293,7 +294,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   std::vector<std::string> changed;
   std::map<CopiedSettings, CopiedSettings> with_choices;  // most topics have the same settings
   for (const auto& [from, to] : topics) {
-    if (CircleOf(from) != Circle::kNone || !target_.topics.contains(to)) continue;
+    if (LoopOf(from) != ReplicationLoop::kNone || !target_.topics.contains(to)) continue;
     TopicNote& note = wanted[to];
     if (const auto found = at_source_.find(from); found != at_source_.end()) note.origins = found->second.origins;
     note.origins[source_.cluster_id] = Now();

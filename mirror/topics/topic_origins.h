@@ -1,5 +1,4 @@
-// Recognises records that would go round in a circle of mirrors, also over a third cluster: east -> west -> south ->
-// east.
+// Recognises a replication loop of mirrors, also over a third cluster: east -> west -> south -> east.
 //
 // Each mirror stores in the target through which clusters a topic's records came, and when it last did so. It is the
 // metadata of a committed offset of the group kOriginsGroup: every cluster has a place for that, and expires it.
@@ -44,8 +43,8 @@ struct TopicNote {
   std::map<std::string, std::string> logins = {};  // "login=MARK@ID": that mirror's LoginMark there
 };
 
-// Whether a topic's records would go round in a circle.
-enum class Circle : uint8_t {
+// Whether a topic's records would enter a replication loop.
+enum class ReplicationLoop : uint8_t {
   kNone,
   kUnclear,  // a mirror from the target to the source has copied the topic, and may still run
   kClosed,
@@ -68,7 +67,7 @@ class TopicOrigins {
                const ClusterMetadata& target, const std::function<void(const FollowNotice&)>& notice);
 
   // Looks up where the records of the source's topics come from; the first time it waits up to 10 seconds for that.
-  // Where a cluster does not allow it, a circle over a third cluster is not recognised, and a notice says so.
+  // Where a cluster does not allow it, a loop over a third cluster is not recognised, and a notice says so.
   asio::awaitable<void> Look();
   // Reads what earlier runs have noted in the target; the first time it waits up to 10 seconds for that. Without it
   // nothing is known of them.
@@ -102,10 +101,10 @@ class TopicOrigins {
   // Notes that this mirror has ended, so that one in the other direction can begin at once.
   asio::awaitable<void> StoreEnd(const MirroredTopics& topics);
   // Says whether the target is among the clusters that the topic's records came through. Unless the topic IsLeftOut,
-  // only a mirror counts that is running: after a failover the way back is no circle.
-  Circle CircleOf(const std::string& topic) const {
-    const auto circle = circles_.find(topic);
-    return circle == circles_.end() ? Circle::kNone : circle->second;
+  // only a mirror counts that is running: a failback is no replication loop.
+  ReplicationLoop LoopOf(const std::string& topic) const {
+    const auto loop = loops_.find(topic);
+    return loop == loops_.end() ? ReplicationLoop::kNone : loop->second;
   }
   // Returns true if its records came from the target, and would arrive there in yet another topic.
   bool IsLeftOut(const std::string& topic) const { return left_out_.contains(topic); }
@@ -116,7 +115,7 @@ class TopicOrigins {
   bool GoesBack(const std::string& topic, const TopicNote& note) const;
   // `has_ended`: this mirror has.
   asio::awaitable<absl::Status> Commit(const MirroredTopics& topics, bool has_ended);
-  Circle Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
+  ReplicationLoop Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
   using Attempt = std::function<asio::awaitable<absl::Status>()>;
   // The first time it tries again for up to 10 seconds while the cluster is not ready. Both outlive the call.
   asio::awaitable<absl::Status> Try(const Attempt& attempt, bool& tried_before);
@@ -130,8 +129,8 @@ class TopicOrigins {
   InterruptibleSleep pause_;
   Admin source_groups_, target_groups_;
   NotesByTopic at_source_, at_target_;
-  std::map<std::string, Circle> circles_;  // by the source's topics
-  std::set<std::string> left_out_;         // likewise
+  std::map<std::string, ReplicationLoop> loops_;  // by the source's topics
+  std::set<std::string> left_out_;                // likewise
   struct Sign {
     std::chrono::sys_seconds last;  // of a mirror in the other direction
     std::chrono::steady_clock::time_point seen_at;

@@ -27,7 +27,7 @@ TopicPreparer::TopicPreparer(TaskGroup& owner, const MirrorConfig& config, Mirro
       topics_(config, clusters.source_admin(), clusters.target_admin(), notice),
       settings_(config, clusters.source_admin(), clusters.target_admin(), notice),
       acls_(clusters.source_admin(), clusters.target_admin(), notice),
-      directions_(tasks_, config, clusters, partitions, control.notes()),
+      directions_(tasks_, config, clusters, partitions, control.checkpoints()),
       source_partitions_(tasks_, config.source.client, clusters.source(), "source"),
       target_partitions_(tasks_, config.target.client, clusters.target(), "target") {}
 
@@ -143,7 +143,7 @@ void TopicPreparer::ForgetCopies(const std::set<std::string>& topics) {
   for (const auto& [name, partition] : partitions_) {
     if (!topics.contains(partition->target.topic)) continue;
     control_.searches().ForgetEvidence(*partition);
-    // Nobody here looks for its position, which would note the new topic's id.
+    // Nobody here looks for its position, which would store the new topic's id.
     if (!partition->is_copied_here()) partition->target_topic_id = std::nullopt;
   }
 }
@@ -282,9 +282,9 @@ void TopicPreparer::LookAtOthers(const std::string& topic, bool also_foreign) {
     if (partition.state() != MirrorState::kElsewhere || !is_open) continue;
     partition.target_topic_id = clusters_.TopicIdAtTarget(partition.target);
     if (!partition.target_topic_id) continue;            // it is still to be added
-    if (origins_.IsNotedCopy(partition.target.topic)) {  // the other mirror has written newer notes
-      control_.notes().Discard(partition);
-      control_.notes().ReadAgain();
+    if (origins_.IsNotedCopy(partition.target.topic)) {  // the other mirror has written newer checkpoints
+      control_.checkpoints().Discard(partition);
+      control_.checkpoints().ReadAgain();
     }
     control_.searches().LookAt(partition);
   }

@@ -213,7 +213,7 @@ void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& confi
       .NotForLinks()
       .warn = WarnOfStartPlaces;
   AddParsedText(table, "uncopied.dir",
-                "where the way back after a failover keeps the records that only the old source has; default: "
+                "where a failback keeps the records that only the old source has; default: "
                 "uncopied, in the state directory of the service or else in the working directory",
                 [&config](absl::string_view path) {
                   config.uncopied_dir = ExpandHome(path);

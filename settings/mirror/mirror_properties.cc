@@ -189,7 +189,7 @@ class FlowReader {
     if (result.flows.empty() && result.notices.size() > notices_of_run)
       return absl::InvalidArgumentError(absl::StrCat("no flow is enabled: ", result.notices[notices_of_run]));
     if (result.flows.empty()) return RefuseNoFlow(names);
-    SLIP_RETURN_IF_ERROR(RefuseCircles(result.flows));
+    SLIP_RETURN_IF_ERROR(RefuseReplicationLoops(result.flows));
     SLIP_RETURN_IF_ERROR(ExplainOthers(names, result));
     if (overrides_.reader != VariableReader::kLibrary)
       for (const std::string& variable : FindClientVariables())
@@ -469,7 +469,7 @@ class FlowReader {
   }
 
   // Two flows that keep the names would send each other's records back and forth for ever.
-  absl::Status RefuseCircles(const std::vector<MirrorFlow>& flows) const {
+  absl::Status RefuseReplicationLoops(const std::vector<MirrorFlow>& flows) const {
     for (const MirrorFlow& flow : flows) {
       const std::vector<std::string> ends = absl::StrSplit(flow.name, "->");
       const std::string back = absl::StrCat(ends[1], "->", ends[0]);
@@ -482,7 +482,7 @@ class FlowReader {
       if (other != flows.end() && flow.config.names.prefix().empty() && other->config.names.prefix().empty())
         return absl::InvalidArgumentError(
             absl::StrCat(file_.path(), ": ", flow.name, " and ", back,
-                         " both keep the names of topics: records would go round in a circle; enable one of them, or "
+                         " both keep the names of topics: that is a replication loop; enable one of them, or "
                          "remove replication.policy.class or the empty source.cluster.alias"));
     }
     return absl::OkStatus();

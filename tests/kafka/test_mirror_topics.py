@@ -17,7 +17,7 @@ class MirrorTopicsTest(MirrorTestCase):
     def between(self, source, target, *args):
         return ["mirror", "--source", source.bootstrap, "--target", target.bootstrap, "--topic", "ring", *args]
 
-    def test_a_circle_over_a_third_cluster_is_refused(self):
+    def test_a_replication_loop_over_a_third_cluster_is_refused(self):
         third = KafkaCluster(self.work / "third", 1, (), self.java_options)
         self.addCleanup(third.close)
         third.start()
@@ -28,7 +28,7 @@ class MirrorTopicsTest(MirrorTestCase):
             runs.append(self.start(*self.between(source, target)))
             wait_until(lambda t=target: "ring" in t.driver.topics() and t.driver.end_offsets("ring") == [100], "the copy", 60)
         refused = self.check(EXIT_RUNTIME, *self.between(third, self.cluster, "--until", "caught-up"))
-        self.assertRegex(refused.stderr, "ring-0 is not mirrored any more: its records come from the target .*circle")
+        self.assertRegex(refused.stderr, "ring-0 is not mirrored any more: its records come from the target .*replication loop")
         # With a prefix the copy has a name of its own. It is left out without further words, as MirrorMaker does.
         runs.append(self.start(*self.between(third, self.cluster, "--topic-prefix", "back.")))
         self.driver.produce("ring", 50, first=100)

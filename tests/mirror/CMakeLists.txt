@@ -21,5 +21,5 @@ slipstream_python_test(copy_threads 15 MODULES test_threads)
 # The rules of a copy also hold where another thread moves its records.
 slipstream_python_test(mirror_on_threads 40 MODULES test_emptied test_repair_keys test_changed_source LABELS all
   ENVIRONMENT SLIPSTREAM_COPY_THREADS=2)
-# All commands that copy, over a long link.
+# All commands that copy, over a distant network.
 slipstream_python_test(far_runs 60 MODULES test_far.FarTest LABELS all)

@@ -227,7 +227,7 @@ class RefusalTest(AppendTestCase):
 
         self.lose_topic()
         self.cluster.proxy.rules = {OFFSET_FETCH: refuse}
-        self.assertIn("an append needs notes", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("an append needs checkpoints", self.append(expected=EXIT_CANNOT_START).stderr)
         self.cluster.proxy.rules = {}
         [path] = [path for path in (self.backup / "data").rglob("*") if path.is_file()]
         path.write_bytes(path.read_bytes().replace(b"old 99", b"old 9#"))

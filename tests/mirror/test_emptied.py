@@ -113,7 +113,7 @@ class EmptiedLogTest(TwoLeadersTestCase):
         self.verify(EXIT_DONE)
         self.assertEqual(self.target.read("orders", 0), self.source.read("orders", 0))
 
-    def test_the_way_back_leaves_out_no_record_that_clients_wrote_to_such_a_copy(self):
+    def test_a_failback_leaves_out_no_record_that_clients_wrote_to_such_a_copy(self):
         self.source.produce("orders", 0, range(COPIED))
         run = self.run_mirror()
         self.empty_before_next_batch()

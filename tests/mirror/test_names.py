@@ -117,7 +117,7 @@ class NamesTest(TwoLeadersTestCase):
         for words in "--on-gap: no mirrored topic matches 'sales'", "--follow-deletes: no mirrored topic matches 'oders'":
             self.assertIn(words, run.stderr)
 
-    def test_the_way_back_needs_the_opposite_rule(self):
+    def test_a_failback_needs_the_opposite_rule(self):
         for topic, there, names in (("orders", "sales", ("--rename", "orders=sales")), ("clicks", "east.clicks", ("--topic-prefix", "east."))):
             self.fill(topic)
             self.mirror(*names)

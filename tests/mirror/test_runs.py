@@ -184,7 +184,7 @@ class MirrorRunsTest(ProgramTestCase):
                          "-X", "isolation.level=read_uncommitted", "-X", "check.crcs=true", command="kcat")
         return run.stdout.splitlines()
 
-    def test_the_way_back_after_an_unplanned_failover(self):
+    def test_a_failback_after_an_unplanned_failover(self):
         """The old source has records that were never copied. They stay, are kept in files, and the others arrive behind them."""
         east, west = self.lead("east", "--auto-create"), self.lead("west")
         self.produce(east, "ledger", "copied-1", "copied-2")
@@ -241,7 +241,7 @@ class MirrorRunsTest(ProgramTestCase):
     def values(self, address, topic):
         return [line.split("\t")[-1] for line in self.records(address, topic)]
 
-    def test_the_way_back_after_the_old_source_has_deleted_records(self):
+    def test_a_failback_after_the_old_source_has_deleted_records(self):
         """What happened: it waited for ever, because the place where both clusters are alike last had expired."""
         old, new = self.fail_over("expired")
         self.produce(new, "expired", "new")
@@ -251,7 +251,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.copy_back(new, old, "expired", EXIT_DONE)
         self.assertEqual(self.values(old, "expired"), ["new"])
 
-    def test_the_way_back_after_the_new_source_has_deleted_records(self):
+    def test_a_failback_after_the_new_source_has_deleted_records(self):
         """What happened: nobody heard of the records that only the old source had."""
         old, new = self.fail_over("short")
         self.produce(new, "short", "deleted", "new")
@@ -262,7 +262,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.copy_back(new, old, "short", EXIT_DONE, "--start-at", "common-end", "--on-gap", "continue")
         self.assertEqual(self.values(old, "short"), ["copied-1", "copied-2", "lost-1", "lost-2", "new"])
 
-    def test_the_way_back_copies_a_transaction_that_was_still_open(self):
+    def test_a_failback_copies_a_transaction_that_was_still_open(self):
         """What happened: it counted as copied, and so did as many records of the old source."""
         old, new = self.fail_over("open-end")
         self.append("open-end-new", new, "open-end", batch_of_one(2, b"in a transaction", attributes=TRANSACTIONAL))
@@ -271,7 +271,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.copy_back(new, old, "open-end", EXIT_DONE, "--start-at", "common-end")
         self.assertEqual(self.values(old, "open-end")[2:], ["lost-1", "lost-2", "in a transaction"])
 
-    def test_a_way_back_notices_who_writes_before_its_first_record(self):
+    def test_a_failback_notices_who_writes_before_its_first_record(self):
         """What happened: it took the client's record for one that an earlier mirror had still on its way."""
         old, new = self.fail_over("busy")
         self.produce(new, "busy", "new")
@@ -378,7 +378,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertIn("1 record written", self.check(EXIT_DONE, *command, "--skip-open-transactions").stdout)
         self.assertEqual(self.values(target, "cut"), ["there", "before", "behind"])
 
-    def test_the_way_back_after_a_link(self):
+    def test_a_failback_after_a_link(self):
         """An exact copy has no notes of a mirror: the offsets tell where it ended."""
         old = self.lead("linked", "--generate", "exact:1:100KB")
         copy = shutil.copytree(self.work / "linked", self.work / "promoted", ignore=shutil.ignore_patterns(".lock"))

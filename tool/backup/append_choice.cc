@@ -28,10 +28,10 @@ bool KnowsRecordsOf(const TopicAtMoment& newer, const TopicAtMoment& older) {
 
 class AppendChooser {
  public:
-  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier, StoredNotes& stored_notes)
+  AppendChooser(const AppendRequest& request, const EarlierWrites& earlier, StoredCheckpoints& stored_checkpoints)
       : request_(request),
         earlier_(earlier),
-        stored_notes_(stored_notes),
+        stored_checkpoints_(stored_checkpoints),
         flags_(request.flags),
         has_range_(!RangeFlagsOf(flags_).empty()),
         lacking_(request, earlier) {}
@@ -42,7 +42,7 @@ class AppendChooser {
       SLIP_ASSIGN_OR_RETURN(found, Search());
     }
     if (!found && earlier_.noted != nullptr) {
-      choice_.notes = earlier_.own_notes;
+      choice_.checkpoints = earlier_.own_checkpoints;
       SLIP_ASSIGN_OR_RETURN(found, Take(NotedSpan()));
     }
     if (found) SLIP_RETURN_IF_ERROR(Note(*found));
@@ -156,7 +156,7 @@ class AppendChooser {
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(span.moment));
     SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.moment));
     Found found{span, RecordsSince(*lacking, *since)};
-    std::erase_if(found.records, [&](const auto& each) { return choice_.notes.contains(AtTarget(each.first)); });
+    std::erase_if(found.records, [&](const auto& each) { return choice_.checkpoints.contains(AtTarget(each.first)); });
     if (flags_.from_time.empty() && flags_.to_time.empty()) return found;
     PartitionRanges ranges, kept;
     for (const auto& [name, bounds] : BoundsOfRecords(found.records)) {
@@ -176,8 +176,8 @@ class AppendChooser {
 
   // A time such as "2h ago" keeps its meaning for a repeated command, until the topic deletes more of that life.
   std::optional<OffsetRange> FindNotedTimes(const TopicPartition& name, const TopicAtMoment& then) const {
-    const auto own = earlier_.own_notes.find(AtTarget(name));
-    if (own == earlier_.own_notes.end() || own->second.append->life != request_.LifeOf(then)) return std::nullopt;
+    const auto own = earlier_.own_checkpoints.find(AtTarget(name));
+    if (own == earlier_.own_checkpoints.end() || own->second.append->life != request_.LifeOf(then)) return std::nullopt;
     if (request_.IsSameTopic(&then) && own->second.append->log_start != LogStartInUse(name)) return std::nullopt;
     return own->second.range;
   }
@@ -190,7 +190,7 @@ class AppendChooser {
 
   absl::Status Note(Found& found) {
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> warnings,
-                          KeepOnePlace(request_, earlier_, stored_notes_, found.span.moment, found.records));
+                          KeepOnePlace(request_, earlier_, stored_checkpoints_, found.span.moment, found.records));
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(found.span.moment));
     choice_.moment = &request_.SummaryOf(found.span.moment);
     choice_.since = &request_.SummaryOf(found.span.since);
@@ -201,17 +201,18 @@ class AppendChooser {
     for (const auto& [name, records] : found.records) {
       const TopicPartition to = AtTarget(name);
       const Offset end = lacking_.EndOf(*then, name.partition);
-      RestoreNote& note = choice_.notes[to];
-      note.point = request_.backup.NameOfPoint(*choice_.moment);
-      note.source_topic = request_.topic;
-      note.target_topic_id = request_.in_use.id;
-      note.range_flags = request_.Words();
-      note.range = records.empty() ? OffsetRange{end, end} : records.bounds();
-      note.append = AppendNote{.life = request_.LifeOf(*then),
-                               .since = request_.backup.NameOfPoint(*choice_.since),
-                               .chosen = records,
-                               .log_start = LogStartInUse(name)};
-      if (request_.target.appends().contains(to)) note.append->earlier = request_.target.appends().at(to).AllAppends();
+      RestoreCheckpoint& checkpoint = choice_.checkpoints[to];
+      checkpoint.point = request_.backup.NameOfPoint(*choice_.moment);
+      checkpoint.source_topic = request_.topic;
+      checkpoint.target_topic_id = request_.in_use.id;
+      checkpoint.range_flags = request_.Words();
+      checkpoint.range = records.empty() ? OffsetRange{end, end} : records.bounds();
+      checkpoint.append = AppendCheckpoint{.life = request_.LifeOf(*then),
+                                           .since = request_.backup.NameOfPoint(*choice_.since),
+                                           .chosen = records,
+                                           .log_start = LogStartInUse(name)};
+      if (request_.target.appends().contains(to))
+        checkpoint.append->earlier = request_.target.appends().at(to).AllAppends();
     }
     SLIP_ASSIGN_OR_RETURN(choice_.remarks, RemarkOnAppend(request_, earlier_, lacking_, found.span));
     choice_.remarks.insert(choice_.remarks.end(), warnings.begin(), warnings.end());
@@ -230,7 +231,7 @@ class AppendChooser {
 
   const AppendRequest& request_;
   const EarlierWrites& earlier_;
-  StoredNotes& stored_notes_;
+  StoredCheckpoints& stored_checkpoints_;
   const RestoreFlags& flags_;
   const bool has_range_;
   LackingRecords lacking_;
@@ -239,12 +240,13 @@ class AppendChooser {
 
 }  // namespace
 
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredNotes& stored_notes) {
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredCheckpoints& stored_checkpoints) {
   SLIP_ASSIGN_OR_RETURN(EarlierWrites earlier, WithBackupExitCode(ReadEarlierWrites(request), ExitCode::kCannotStart));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<EarlierWrite> present,
-                        WithBackupExitCode(FindPresentCopies(request, earlier, stored_notes), ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(
+      const std::vector<EarlierWrite> present,
+      WithBackupExitCode(FindPresentCopies(request, earlier, stored_checkpoints), ExitCode::kCannotStart));
   earlier.all.insert(earlier.all.end(), present.begin(), present.end());
-  return WithBackupExitCode(AppendChooser(request, earlier, stored_notes).Choose(), ExitCode::kCannotStart);
+  return WithBackupExitCode(AppendChooser(request, earlier, stored_checkpoints).Choose(), ExitCode::kCannotStart);
 }
 
 }  // namespace slipstream

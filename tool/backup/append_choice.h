@@ -19,11 +19,12 @@ struct AppendChoice {
   bool is_same_topic = false;
   std::map<int32_t, PartitionMark> marks_since;  // those of `since`, if it is the same topic
   DescribedTopic described;
-  RestoreTarget::Notes notes;        // those of earlier runs, and new ones, which have no producer and no count yet
+  RestoreTarget::Checkpoints
+      checkpoints;                   // those of earlier runs, and new ones, which have no producer and no count yet
   std::vector<std::string> remarks;  // what the target lacks besides. The last one says why there is nothing to append
 };
 
 // An unfinished run with the same flags has decided. After a finished one, only records that were lost since are new.
-absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredNotes& stored_notes);
+absl::StatusOr<AppendChoice> ChooseAppend(const AppendRequest& request, StoredCheckpoints& stored_checkpoints);
 
 }  // namespace slipstream

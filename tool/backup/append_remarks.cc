@@ -31,7 +31,7 @@ class AppendRemarker {
     SLIP_RETURN_IF_ERROR(RemarkOnOlder());
     SLIP_RETURN_IF_ERROR(RemarkOnLater());
     SLIP_RETURN_IF_ERROR(RemarkOnEarlierLife());
-    // Kafka deletes the notes with their topic.
+    // Kafka deletes the checkpoints with their topic.
     if (!is_same_topic_ && request_.HasIdsOfTarget(then_) && earlier_.noted == nullptr && HasGotOtherLife())
       Say("topic ", topic_,
           " has got the records of another deleted topic of this name. If one of the two had got the other's records "
@@ -77,7 +77,7 @@ class AppendRemarker {
 
   absl::Status RemarkOnLater() {
     if (!request_.HasIdsOfTarget(then_)) return absl::OkStatus();
-    if (Resumes() && std::ranges::any_of(earlier_.own_notes, [&](const auto& each) {
+    if (Resumes() && std::ranges::any_of(earlier_.own_checkpoints, [&](const auto& each) {
           return each.second.append->log_start < request_.in_use.partitions.at(each.first.partition).start;
         }))
       Say("topic ", topic_, " has deleted records since this append began; run the command again when it has finished");

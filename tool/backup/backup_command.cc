@@ -119,7 +119,7 @@ absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin) {
         .patterns = settings.backup.topics, .exclude = settings.backup.exclude, .copied = TopicsInBackup(settings)};
     return PrintCopyPlan(source, choice, settings.location, settings.run.format == "json");
   }
-  // Over a long link responses vary in size. On the heap they would leave 50 MiB of holes.
+  // Over a distant network responses vary in size. On the heap they would leave 50 MiB of holes.
   (void)::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   std::atomic<bool> abort = false;
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings, &abort));

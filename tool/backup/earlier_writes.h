@@ -1,4 +1,4 @@
-// What restores and appends have written into a topic, as their notes at the target tell.
+// What restores and appends have written into a topic, as their checkpoints at the target tell.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -14,20 +14,20 @@ namespace slipstream {
 struct EarlierWrite {
   int32_t partition = 0;
   NotedWrite noted;
-  // The moment of a restore. Its note does not name the open transactions, so `noted` includes their records.
+  // The moment of a restore. Its checkpoint does not name the open transactions, so `noted` includes their records.
   std::optional<size_t> restored_at = std::nullopt;
 };
 
 struct EarlierWrites {
   std::vector<EarlierWrite> all;
-  RestoreTarget::Notes own_notes;      // of earlier runs of the same request
-  const RestoreNote* noted = nullptr;  // the one of them that names the moments, if possible an unfinished one
-  bool has_unknown_restore = false;    // from a moment that this backup lacks
+  RestoreTarget::Checkpoints own_checkpoints;  // of earlier runs of the same request
+  const RestoreCheckpoint* noted = nullptr;    // the one of them that names the moments, if possible an unfinished one
+  bool has_unknown_restore = false;            // from a moment that this backup lacks
 };
 
 // Returns what a restore of the request's topic has written. nullopt: no record, or the backup lacks its moment.
 absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequest& request, int32_t partition,
-                                                                const RestoreNote& note);
+                                                                const RestoreCheckpoint& checkpoint);
 
 // kFailedPrecondition: something is unfinished there, and this append would disturb or duplicate it.
 absl::StatusOr<EarlierWrites> ReadEarlierWrites(const AppendRequest& request);

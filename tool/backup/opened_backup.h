@@ -56,7 +56,7 @@ struct OpenedBackup {
 
   // Returns the moment that Plan chooses; nullptr: there is none.
   const MomentSummary* Choose(const std::string& at) const;
-  // Returns a name that no other moment of any backup has, for the notes of a restore.
+  // Returns a name that no other moment of any backup has, for the checkpoints of a restore.
   std::string NameOfPoint(const MomentSummary& moment) const;
   const MomentSummary* FindPoint(const std::string& name) const;  // nullptr: it is not in this backup
 

@@ -72,28 +72,29 @@ struct CopyingWrite {
   }
 };
 
-absl::StatusOr<NotesOfMoment> ReadStoredNotes(const OpenedBackup& backup, const MomentSummary& moment) {
+absl::StatusOr<CheckpointsOfMoment> ReadStoredCheckpoints(const OpenedBackup& backup, const MomentSummary& moment) {
   SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, moment, PartitionRanges()));
   SLIP_ASSIGN_OR_RETURN(OffsetsByGroup groups, ReadGroups(*backup.store, plan, TransactionLedger()));
-  NotesOfMoment notes;
-  for (const char* const group : {kRestoreNotesGroup, kAppendNotesGroup})
+  CheckpointsOfMoment checkpoints;
+  for (const char* const group : {kRestoreCheckpointsGroup, kAppendCheckpointsGroup})
     for (const auto& [to, position] : groups[group])
-      if (std::optional<RestoreNote> note = ParseRestoreNote(position.metadata)) notes.emplace(to, *std::move(note));
-  return notes;
+      if (std::optional<RestoreCheckpoint> checkpoint = ParseRestoreCheckpoint(position.metadata))
+        checkpoints.emplace(to, *std::move(checkpoint));
+  return checkpoints;
 }
 
 class CopyTracer {
  public:
-  CopyTracer(const AppendRequest& request, const EarlierWrites& earlier, StoredNotes& stored_notes)
-      : request_(request), stored_notes_(stored_notes), own_life_(request.in_use.id.ToString()) {
-    for (const auto& [to, note] : request.target.appends())
+  CopyTracer(const AppendRequest& request, const EarlierWrites& earlier, StoredCheckpoints& stored_checkpoints)
+      : request_(request), stored_checkpoints_(stored_checkpoints), own_life_(request.in_use.id.ToString()) {
+    for (const auto& [to, checkpoint] : request.target.appends())
       if (to.topic == request.in_use.name && request.in_use.partitions.contains(to.partition))
-        AddAppends(own_life_, to.partition, note);
+        AddAppends(own_life_, to.partition, checkpoint);
     for (const EarlierWrite& write : earlier.all)
       if (write.restored_at) Add({own_life_, write.partition, write.noted});
-    for (const auto& [to, note] : request.target.notes())
+    for (const auto& [to, checkpoint] : request.target.checkpoints())
       if (to.topic == request.in_use.name && request.in_use.partitions.contains(to.partition))
-        AddIfUnknownRestore(own_life_, to.partition, note);
+        AddIfUnknownRestore(own_life_, to.partition, checkpoint);
   }
 
   absl::StatusOr<std::vector<EarlierWrite>> FindPresent() {
@@ -135,33 +136,34 @@ class CopyTracer {
     writes_.push_back(std::move(write));
   }
 
-  void AddAppends(const std::string& into, int32_t partition, const RestoreNote& note) {
+  void AddAppends(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {
     // Another backup may have had other gaps.
-    const bool is_of_this_backup = request_.backup.FindPoint(note.point) != nullptr;
-    const std::vector<NotedWrite> all = note.AllAppends();
+    const bool is_of_this_backup = request_.backup.FindPoint(checkpoint.point) != nullptr;
+    const std::vector<NotedWrite> all = checkpoint.AllAppends();
     for (size_t index = 0; index < all.size(); ++index) {
-      const bool has_ended = index < note.append->earlier.size() || note.step != RestoreStep::kWriting;
+      const bool has_ended = index < checkpoint.append->earlier.size() || checkpoint.step != RestoreStep::kWriting;
       Add({into, partition, all[index], is_of_this_backup && has_ended && !all[index].has_unknown_hole});
     }
   }
 
   // A restore from a moment that this backup lacks may have copied any of the records before its own.
-  void AddIfUnknownRestore(const std::string& into, int32_t partition, const RestoreNote& note) {
-    if (note.first <= Offset{0} || request_.backup.FindPoint(note.point) != nullptr) return;
+  void AddIfUnknownRestore(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {
+    if (checkpoint.first <= Offset{0} || request_.backup.FindPoint(checkpoint.point) != nullptr) return;
     Add({into, partition,
          NotedWrite{.life = into,
-                    .records = RecordSet(OffsetRange{Offset{0}, note.first}),
-                    .at_target = {note.first, note.next.target},
-                    .count = note.next.target - note.first,
+                    .records = RecordSet(OffsetRange{Offset{0}, checkpoint.first}),
+                    .at_target = {checkpoint.first, checkpoint.next.target},
+                    .count = checkpoint.next.target - checkpoint.first,
                     .has_unknown_hole = true}});
   }
 
-  absl::Status AddStoredWrites(const std::string& into, int32_t partition, const RestoreNote& note) {
-    if (note.append) {
-      AddAppends(into, partition, note);
-    } else if (note.source_topic == request_.topic) {
-      AddIfUnknownRestore(into, partition, note);
-      SLIP_ASSIGN_OR_RETURN(const std::optional<EarlierWrite> restored, FindRestoredRecords(request_, partition, note));
+  absl::Status AddStoredWrites(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {
+    if (checkpoint.append) {
+      AddAppends(into, partition, checkpoint);
+    } else if (checkpoint.source_topic == request_.topic) {
+      AddIfUnknownRestore(into, partition, checkpoint);
+      SLIP_ASSIGN_OR_RETURN(const std::optional<EarlierWrite> restored,
+                            FindRestoredRecords(request_, partition, checkpoint));
       if (restored) Add({into, partition, restored->noted});
     }
     return absl::OkStatus();
@@ -186,9 +188,9 @@ class CopyTracer {
     SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
     const std::string life = request_.LifeOf(*then);
     if (life != own_life_ && !then->described.id.IsZero()) {
-      for (const auto& [to, note] : NotesAt(moment))
-        if (to.topic == request_.topic && note.target_topic_id == then->described.id)
-          SLIP_RETURN_IF_ERROR(AddStoredWrites(life, to.partition, note));
+      for (const auto& [to, checkpoint] : CheckpointsAt(moment))
+        if (to.topic == request_.topic && checkpoint.target_topic_id == then->described.id)
+          SLIP_RETURN_IF_ERROR(AddStoredWrites(life, to.partition, checkpoint));
     }
     const auto is_of_life = [&](const CopyingWrite& write) { return write.noted.life == life || write.into == life; };
     if (std::ranges::none_of(writes_, is_of_life)) return RecordSets();
@@ -200,15 +202,15 @@ class CopyTracer {
   }
 
   // Damaged groups must not keep the records from coming back.
-  const NotesOfMoment& NotesAt(size_t moment) {
-    const auto [found, is_new] = stored_notes_.try_emplace(moment);
+  const CheckpointsOfMoment& CheckpointsAt(size_t moment) {
+    const auto [found, is_new] = stored_checkpoints_.try_emplace(moment);
     if (!is_new) return found->second;
-    absl::StatusOr<NotesOfMoment> read = ReadStoredNotes(request_.backup, request_.SummaryOf(moment));
+    absl::StatusOr<CheckpointsOfMoment> read = ReadStoredCheckpoints(request_.backup, request_.SummaryOf(moment));
     if (read.ok())
       found->second = *std::move(read);
     else
       PrintTrouble(
-          absl::StrCat("records that earlier restores or appends wrote may be duplicated, since their notes in ",
+          absl::StrCat("records that earlier restores or appends wrote may be duplicated, since their checkpoints in ",
                        request_.AtFlagOf(moment), " cannot be read: ", read.status().message()));
     return found->second;
   }
@@ -274,7 +276,7 @@ class CopyTracer {
   }
 
   const AppendRequest& request_;
-  StoredNotes& stored_notes_;
+  StoredCheckpoints& stored_checkpoints_;
   const std::string own_life_;  // of the topic in use
   std::vector<CopyingWrite> writes_;
 };
@@ -282,13 +284,14 @@ class CopyTracer {
 }  // namespace
 
 absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest& request, const EarlierWrites& earlier,
-                                                            StoredNotes& stored_notes) {
-  return CopyTracer(request, earlier, stored_notes).FindPresent();
+                                                            StoredCheckpoints& stored_checkpoints) {
+  return CopyTracer(request, earlier, stored_checkpoints).FindPresent();
 }
 
 absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
-                                                      StoredNotes& stored_notes, size_t moment, RecordSets& chosen) {
-  return CopyTracer(request, earlier, stored_notes).KeepOne(moment, chosen);
+                                                      StoredCheckpoints& stored_checkpoints, size_t moment,
+                                                      RecordSets& chosen) {
+  return CopyTracer(request, earlier, stored_checkpoints).KeepOne(moment, chosen);
 }
 
 }  // namespace slipstream

@@ -1,8 +1,8 @@
-// Follows the notes of restores and appends from a record to its copies, and back. Each of them is a place of the
+// Follows the checkpoints of restores and appends from a record to its copies, and back. Each of them is a place of the
 // record.
 //
-// The target has the notes about the topic in use. Kafka deletes them with their topic, so those about other lives come
-// from the groups in the backup. A record is left out only if it surely has another place. All calls block.
+// The target has the checkpoints about the topic in use. Kafka deletes them with their topic, so those about other
+// lives come from the groups in the backup. A record is left out only if it surely has another place. All calls block.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -16,17 +16,18 @@
 
 namespace slipstream {
 
-// The notes of restores and appends in the backup's groups, by moment. The topics of a run share them, since each
+// The checkpoints of restores and appends in the backup's groups, by moment. The topics of a run share them, since each
 // moment costs a download.
-using NotesOfMoment = std::multimap<TopicPartition, RestoreNote>;
-using StoredNotes = std::map<size_t, NotesOfMoment>;
+using CheckpointsOfMoment = std::multimap<TopicPartition, RestoreCheckpoint>;
+using StoredCheckpoints = std::map<size_t, CheckpointsOfMoment>;
 
 // Returns the records of each life that the topic has now, also as copies of copies. They have no `at_target`.
 absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest& request, const EarlierWrites& earlier,
-                                                            StoredNotes& stored_notes);
+                                                            StoredCheckpoints& stored_checkpoints);
 
 // Keeps one place of each record that `chosen` has twice. Returns warnings about those that may still be duplicated.
 absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
-                                                      StoredNotes& stored_notes, size_t moment, RecordSets& chosen);
+                                                      StoredCheckpoints& stored_checkpoints, size_t moment,
+                                                      RecordSets& chosen);
 
 }  // namespace slipstream

@@ -38,8 +38,8 @@ namespace {
 
 // The search for copies reads as much of a partition as the append writes there, or this much.
 constexpr int64_t kCopySearchBytesMin = 16 << 20;
-// The brokers' default for offset.metadata.max.bytes, and what the numbers in a note may gain while its append runs.
-constexpr size_t kAppendNoteBytesMax = 4096, kAppendNoteGrowthBytes = 160;
+// The brokers' default for offset.metadata.max.bytes, and what a checkpoint's numbers may gain while its append runs.
+constexpr size_t kAppendCheckpointBytesMax = 4096, kAppendCheckpointGrowthBytes = 160;
 
 // The topics whose records end in one moment.
 struct AppendOfMoment {
@@ -49,10 +49,11 @@ struct AppendOfMoment {
   RecordSurveys surveys;  // of the new appends
 };
 
-bool IsNewAppend(const RestoreNote& note) { return note.producer.producer_id < 0; }
+bool IsNewAppend(const RestoreCheckpoint& checkpoint) { return checkpoint.producer.producer_id < 0; }
 
 bool HasWorkLeft(const AppendChoice& choice) {
-  return std::ranges::any_of(choice.notes, [](const auto& each) { return each.second.step == RestoreStep::kWriting; });
+  return std::ranges::any_of(choice.checkpoints,
+                             [](const auto& each) { return each.second.step == RestoreStep::kWriting; });
 }
 
 AppendedRecords AppendedRecordsOf(const RecordSurvey& survey) {
@@ -63,10 +64,10 @@ AppendedRecords AppendedRecordsOf(const RecordSurvey& survey) {
 }
 
 // Notes exactly what the append will write, so that a later one finds the rest.
-void NoteSurvey(const TopicPartition& from, const RecordSurvey& survey, AppendNote& note) {
-  note.records = AppendedRecordsOf(survey);
-  note.chosen = survey.WithoutUnended(note.chosen);
-  for (const OffsetRange& lost : survey.lost) note.chosen = note.chosen.Without(RecordSet(lost));
+void NoteSurvey(const TopicPartition& from, const RecordSurvey& survey, AppendCheckpoint& checkpoint) {
+  checkpoint.records = AppendedRecordsOf(survey);
+  checkpoint.chosen = survey.WithoutUnended(checkpoint.chosen);
+  for (const OffsetRange& lost : survey.lost) checkpoint.chosen = checkpoint.chosen.Without(RecordSet(lost));
   if (!survey.lost.empty())
     PrintTrouble(
         absl::StrCat(from.ToString(), ": once the backup is repaired, the same command appends the lost offsets"));
@@ -77,8 +78,9 @@ void NoteSurvey(const TopicPartition& from, const RecordSurvey& survey, AppendNo
 // A topic that was created again has the default limit. The batches of a resumed append were checked by its first run.
 absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice, const RecordSurveys& surveys) {
   int64_t largest = 0, limit = 0;
-  for (const auto& [to, note] : choice.notes)
-    if (IsNewAppend(note)) largest = std::max(largest, surveys.at({note.source_topic, to.partition}).batch_bytes_max);
+  for (const auto& [to, checkpoint] : choice.checkpoints)
+    if (IsNewAppend(checkpoint))
+      largest = std::max(largest, surveys.at({checkpoint.source_topic, to.partition}).batch_bytes_max);
   const auto setting = topic.settings.find("max.message.bytes");
   if (setting == topic.settings.end() || !absl::SimpleAtoi(setting->second.value.value_or(""), &limit) ||
       largest <= limit)
@@ -88,16 +90,18 @@ absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice
                    ", and would refuse a record batch of ", largest, " bytes; raise it above that"));
 }
 
-absl::Status CheckNotesFit(const AppendChoice& choice) {
-  for (const auto& [to, note] : choice.notes) {
-    if (!IsNewAppend(note) || PrintRestoreNote(note, SIZE_MAX).size() + kAppendNoteGrowthBytes <= kAppendNoteBytesMax)
+absl::Status CheckCheckpointsFit(const AppendChoice& choice) {
+  for (const auto& [to, checkpoint] : choice.checkpoints) {
+    if (!IsNewAppend(checkpoint) ||
+        PrintRestoreCheckpoint(checkpoint, SIZE_MAX).size() + kAppendCheckpointGrowthBytes <= kAppendCheckpointBytesMax)
       continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        to.ToString(), " has too many open transactions or earlier appends for a note of ", kAppendNoteBytesMax,
-        " bytes. Restore under another name with --topic-prefix, without --append",
-        note.append->earlier.empty() ? "; or choose fewer transactions with --at or a range"
-                                     : absl::StrCat("; or delete the topic's offsets in group ", kAppendNotesGroup,
-                                                    ", and give a range without the records that it has got")));
+        to.ToString(), " has too many open transactions or earlier appends for a checkpoint of ",
+        kAppendCheckpointBytesMax, " bytes. Restore under another name with --topic-prefix, without --append",
+        checkpoint.append->earlier.empty()
+            ? "; or choose fewer transactions with --at or a range"
+            : absl::StrCat("; or delete the topic's offsets in group ", kAppendCheckpointsGroup,
+                           ", and give a range without the records that it has got")));
   }
   return absl::OkStatus();
 }
@@ -167,8 +171,8 @@ class ClusterAppendRun {
     }
     for (const std::string& name : TopicFilter::Offered(target_.metadata()))
       if (config_.names.Of(name) == name) known.insert(name);
-    for (const auto& [partition, note] : target_.appends())
-      if (config_.names.Of(note.source_topic) == partition.topic) known.insert(note.source_topic);
+    for (const auto& [partition, checkpoint] : target_.appends())
+      if (config_.names.Of(checkpoint.source_topic) == partition.topic) known.insert(checkpoint.source_topic);
     for (const std::string& name : config_.names.PlainNames()) known.insert(name);
     for (const std::string& name : topics.LiteralNames())
       if (config_.names.Of(name) != name) known.insert(name);
@@ -191,14 +195,14 @@ class ClusterAppendRun {
     std::set<std::string> topics;
     for (const auto& [from, to] : names) topics.insert(from);
     TopicMoments moments(backup_.catalog, backup_.history, std::move(topics));
-    StoredNotes stored_notes;
+    StoredCheckpoints stored_checkpoints;
     std::vector<std::string> remarks;
     for (const auto& [from, to] : names) {
       if (!in_use_.contains(to))
         return CannotStart(absl::NotFoundError(absl::StrCat(
             "the target has no topic ", to, "; restore it without --append, or leave it out with --exclude")));
-      SLIP_ASSIGN_OR_RETURN(AppendChoice choice,
-                            ChooseAppend({backup_, moments, target_, from, in_use_.at(to), flags_}, stored_notes));
+      SLIP_ASSIGN_OR_RETURN(AppendChoice choice, ChooseAppend({backup_, moments, target_, from, in_use_.at(to), flags_},
+                                                              stored_checkpoints));
       remarks.insert(remarks.end(), choice.remarks.begin(), choice.remarks.end());
       if (choice.moment == nullptr) continue;
       if (HasWorkLeft(choice)) SLIP_RETURN_IF_ERROR(CannotStart(CheckTopic(in_use_.at(to), from, choice.described)));
@@ -254,10 +258,10 @@ class ClusterAppendRun {
     PartitionRanges ranges;
     RecordSets uncounted;
     for (const auto& [name, choice] : append.topics) {
-      for (const auto& [to, note] : choice.notes) {
-        const TopicPartition from{note.source_topic, to.partition};
-        ranges[from] = *note.range;
-        if (IsNewAppend(note)) uncounted[from] = note.append->chosen;
+      for (const auto& [to, checkpoint] : choice.checkpoints) {
+        const TopicPartition from{checkpoint.source_topic, to.partition};
+        ranges[from] = *checkpoint.range;
+        if (IsNewAppend(checkpoint)) uncounted[from] = checkpoint.append->chosen;
       }
     }
     const bool resumes = uncounted.size() < ranges.size();
@@ -274,36 +278,36 @@ class ClusterAppendRun {
     if (!surveys.ok()) return WithBackupExitCode(surveys.status(), ExitCode::kCannotStart);
     append.surveys = *surveys;
     for (auto& [name, choice] : append.topics) {
-      for (auto& [to, note] : choice.notes)
-        if (const TopicPartition from{note.source_topic, to.partition}; IsNewAppend(note))
-          NoteSurvey(from, surveys->at(from), *note.append);
+      for (auto& [to, checkpoint] : choice.checkpoints)
+        if (const TopicPartition from{checkpoint.source_topic, to.partition}; IsNewAppend(checkpoint))
+          NoteSurvey(from, surveys->at(from), *checkpoint.append);
       PrintChoice(name, choice);
       SLIP_RETURN_IF_ERROR(CheckRecords(in_use_.at(name), choice));
       SLIP_RETURN_IF_ERROR(CannotStart(CheckBatchesFit(in_use_.at(name), choice, *surveys)));
-      SLIP_RETURN_IF_ERROR(CannotStart(CheckNotesFit(choice)));
+      SLIP_RETURN_IF_ERROR(CannotStart(CheckCheckpointsFit(choice)));
     }
     return absl::OkStatus();
   }
 
-  // Returns the offsets of the partition that were written after the loss, and that no note explains.
+  // Returns the offsets of the partition that were written after the loss, and that no checkpoint explains.
   RecordSet FindUnnotedOffsets(const TopicPartition& to, const AppendChoice& choice) const {
     const PartitionInUse& log = in_use_.at(to.topic).partitions.at(to.partition);
     const auto mark = choice.marks_since.find(to.partition);
     RecordSet offsets(
         OffsetRange{mark == choice.marks_since.end() ? log.start : std::max(log.start, mark->second.end), log.end});
-    for (const NotedWrite& write : choice.notes.at(to).append->earlier)
+    for (const NotedWrite& write : choice.checkpoints.at(to).append->earlier)
       offsets = offsets.Without(RecordSet(write.at_target));
-    const auto restore = target_.notes().find(to);
-    if (restore == target_.notes().end() || backup_.FindPoint(restore->second.point) == nullptr) return offsets;
+    const auto restore = target_.checkpoints().find(to);
+    if (restore == target_.checkpoints().end() || backup_.FindPoint(restore->second.point) == nullptr) return offsets;
     return offsets.Without(RecordSet(OffsetRange{restore->second.first, restore->second.next.target}));
   }
 
   // Timestamps prove nothing, since producers may choose them. So this never refuses.
   asio::awaitable<void> WarnOfUnnotedCopies(const AppendChoice& choice, const RecordSurveys& surveys) {
     std::vector<CopySearch> searches;
-    for (const auto& [to, note] : choice.notes) {
-      if (!IsNewAppend(note) || note.append->records.count == 0) continue;
-      const RecordSurvey& survey = surveys.at({note.source_topic, to.partition});
+    for (const auto& [to, checkpoint] : choice.checkpoints) {
+      if (!IsNewAppend(checkpoint) || checkpoint.append->records.count == 0) continue;
+      const RecordSurvey& survey = surveys.at({checkpoint.source_topic, to.partition});
       searches.push_back({to, FindUnnotedOffsets(to, choice), survey.oldest, survey.newest,
                           std::max(survey.bytes, kCopySearchBytesMin)});
     }
@@ -313,34 +317,37 @@ class ClusterAppendRun {
     for (size_t i = 0; i < searches.size(); ++i) {
       const TopicPartition& to = searches[i].partition;
       if (searches[i].found)
-        PrintTrouble(absl::StrCat(to.ToString(), " may get records twice: its offset ", searches[i].found->value,
-                                  " is as old as they are, and no note of a restore or append explains it. Look at the "
-                                  "records from there on, and leave out those that it has with a range"));
+        PrintTrouble(
+            absl::StrCat(to.ToString(), " may get records twice: its offset ", searches[i].found->value,
+                         " is as old as they are, and no checkpoint of a restore or append explains it. Look at the "
+                         "records from there on, and leave out those that it has with a range"));
       else if (!results[i].ok() && !std::exchange(has_failed, true))
-        PrintTrouble(absl::StrCat("topic ", to.topic,
-                                  " gets records twice if it has them from a restore or append whose notes are gone. "
-                                  "The search for them is incomplete: ",
-                                  results[i].message()));
+        PrintTrouble(
+            absl::StrCat("topic ", to.topic,
+                         " gets records twice if it has them from a restore or append whose checkpoints are gone. "
+                         "The search for them is incomplete: ",
+                         results[i].message()));
     }
   }
 
   absl::Status CheckRecords(const TopicInUse& topic, const AppendChoice& choice) const {
-    for (const auto& [to, note] : choice.notes) {
-      if (note.has_hole && !flags_.accepts_gaps)
+    for (const auto& [to, checkpoint] : choice.checkpoints) {
+      if (checkpoint.has_hole && !flags_.accepts_gaps)
         return WithExitCode(
             absl::DataLossError(absl::StrCat(
                 to.ToString(), " lacks records that an earlier run has passed; add --accept-gaps to continue")),
             ExitCode::kDivergence);
-      if (note.step != RestoreStep::kWriting) continue;
-      SLIP_RETURN_IF_ERROR(CannotStart(topic.CheckKeeps(to.partition, note.append->records, IsNewAppend(note))));
-      SLIP_RETURN_IF_ERROR(CannotStart(topic.CheckAccepts(note.append->records)));
+      if (checkpoint.step != RestoreStep::kWriting) continue;
+      SLIP_RETURN_IF_ERROR(
+          CannotStart(topic.CheckKeeps(to.partition, checkpoint.append->records, IsNewAppend(checkpoint))));
+      SLIP_RETURN_IF_ERROR(CannotStart(topic.CheckAccepts(checkpoint.append->records)));
     }
     return absl::OkStatus();
   }
 
   void PrintChoice(const std::string& topic, const AppendChoice& choice) const {
     int64_t records = 0;
-    for (const auto& [to, note] : choice.notes) records += note.append->records.count;
+    for (const auto& [to, checkpoint] : choice.checkpoints) records += checkpoint.append->records.count;
     const std::string counted = Counted(records, "record", "records");
     if (flags_.backup.format == "json")
       PrintJsonLine({{"type", "append"},
@@ -359,20 +366,21 @@ class ClusterAppendRun {
 
   asio::awaitable<absl::Status> Append(const AppendOfMoment& of_moment) {
     const PlannedRestore& planned = *of_moment.planned;
-    RestoreTarget::Notes notes;
+    RestoreTarget::Checkpoints checkpoints;
     RecordSets chosen;
     uint64_t bytes = 0, kept_bytes = 0;
-    for (const auto& [name, choice] : of_moment.topics) notes.insert(choice.notes.begin(), choice.notes.end());
-    for (const auto& [to, note] : notes) {
-      chosen[{note.source_topic, to.partition}] = note.append->chosen;
-      const AppendedRecords& all = note.append->records;
+    for (const auto& [name, choice] : of_moment.topics)
+      checkpoints.insert(choice.checkpoints.begin(), choice.checkpoints.end());
+    for (const auto& [to, checkpoint] : checkpoints) {
+      chosen[{checkpoint.source_topic, to.partition}] = checkpoint.append->chosen;
+      const AppendedRecords& all = checkpoint.append->records;
       bytes += static_cast<uint64_t>(all.bytes);
-      if (!IsNewAppend(note) && all.count > 0)
-        kept_bytes += static_cast<uint64_t>(all.bytes / all.count * note.next.target.value);
+      if (!IsNewAppend(checkpoint) && all.count > 0)
+        kept_bytes += static_cast<uint64_t>(all.bytes / all.count * checkpoint.next.target.value);
     }
     RestorePointSource whole(*backup_.store, planned.plan, of_moment.ledger, download_bytes_);
     RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate, std::move(chosen));
-    ClusterAppend append(io_, config_, target_, notes, source);
+    ClusterAppend append(io_, config_, target_, checkpoints, source);
     RestoreProgress progress(flags_, bytes);
     const std::function<void()> on_progress = [&] {
       if (progress.is_due()) progress.Print(append.Totals().bytes, kept_bytes);
@@ -384,7 +392,8 @@ class ClusterAppendRun {
         totals,
         absl::StrCat(
             "restore under another name with --topic-prefix, without --append. Or delete the topic's offsets in group ",
-            kAppendNotesGroup, "; the next append then duplicates what earlier ones wrote, unless you give a range"));
+            kAppendCheckpointsGroup,
+            "; the next append then duplicates what earlier ones wrote, unless you give a range"));
     const char* outcome = "appended in part";
     if (result.ok()) {
       const absl::Status audited = co_await append.Audit();

@@ -8,7 +8,7 @@
 
 #include "backup/read/coordinator_state.h"
 #include "log/status.h"
-#include "mirror/position/position_store.h"
+#include "mirror/position/checkpoint_store.h"
 #include "settings/printable.h"
 #include "tool/backup/planned_restore.h"
 #include "tool/output/print.h"
@@ -76,7 +76,7 @@ absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, con
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns wanted, ParsePatternFlag("--group", flags.groups));
   bool has_chosen = false;
   for (const auto& [group, offsets] : groups) {
-    if (absl::StartsWith(group, kMirrorGroups)) continue;  // their notes are about the old offsets
+    if (absl::StartsWith(group, kMirrorGroups)) continue;  // their checkpoints are about the old offsets
     SLIP_ASSIGN_OR_RETURN(const bool matches, wanted.Matches(group));
     for (const auto& [partition, committed] : offsets) {
       const auto topic = order.topics.find(partition.topic);

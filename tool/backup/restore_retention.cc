@@ -25,34 +25,34 @@ struct RetainedTopic {
   TopicSettings retention;  // that it gets
   TopicSettings present;    // of the same settings
   TopicSettings left;       // the restore point's values of the settings that somebody has changed since
-  SettingValues limits;     // as in RestoreNote
+  SettingValues limits;     // as in RestoreCheckpoint
   bool was_applied = false;
   bool deletes = true;  // false: it is only compacted, so its retention has no effect
 };
 
-absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const RestoreTarget::Notes& notes,
+absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const RestoreTarget::Checkpoints& checkpoints,
                                                                         const OpenedBackup& backup) {
   std::map<std::string, Moment> moments;  // by the names of their points
   std::map<std::string, RetainedTopic> topics;
-  for (const auto& [partition, note] : notes) {
-    if (note.step != RestoreStep::kConfigured)
+  for (const auto& [partition, checkpoint] : checkpoints) {
+    if (checkpoint.step != RestoreStep::kConfigured)
       return absl::FailedPreconditionError(absl::StrCat("the restore of topic ", partition.topic,
                                                         " is not complete; run it again without --apply-retention"));
-    if (!moments.contains(note.point)) {
-      SLIP_ASSIGN_OR_RETURN(moments[note.point], ReadMoment(backup.catalog, *backup.FindPoint(note.point)));
+    if (!moments.contains(checkpoint.point)) {
+      SLIP_ASSIGN_OR_RETURN(moments[checkpoint.point], ReadMoment(backup.catalog, *backup.FindPoint(checkpoint.point)));
     }
-    const DescribedTopic& described = moments.at(note.point).source.topics[note.source_topic];
+    const DescribedTopic& described = moments.at(checkpoint.point).source.topics[checkpoint.source_topic];
     RetainedTopic& topic = topics[partition.topic];
     topic.partitions.push_back(partition);
     topic.retention = RetentionOf(described);
-    topic.limits.insert(note.limits.begin(), note.limits.end());
-    topic.was_applied |= note.has_retention;
+    topic.limits.insert(checkpoint.limits.begin(), checkpoint.limits.end());
+    topic.was_applied |= checkpoint.has_retention;
     if (described.settings && described.settings->contains(kCleanupPolicy))
       topic.deletes = absl::StrContains(described.settings->at(kCleanupPolicy), "delete");
   }
   if (!topics.empty()) return topics;
   return absl::NotFoundError(
-      "the target has no note that such a topic was restored from a moment that this backup still has; give --topic, "
+      "the target has no checkpoint of such a topic from a moment that this backup still has; give --topic, "
       "--topic-prefix and --rename as for the restore");
 }
 
@@ -148,9 +148,10 @@ void PrintRetention(const std::string& name, const RetainedTopic& topic, int64_t
 
 }  // namespace
 
-asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target, const RestoreTarget::Notes& notes,
+asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target,
+                                                     const RestoreTarget::Checkpoints& checkpoints,
                                                      const OpenedBackup& backup, const RestoreFlags& flags) {
-  auto topics = FindRetainedTopics(notes, backup);
+  auto topics = FindRetainedTopics(checkpoints, backup);
   if (!topics.ok()) co_return WithBackupExitCode(topics.status(), ExitCode::kCannotStart);
   SLIP_CO_RETURN_IF_ERROR(co_await ReadPresentRetention(target, *topics));
   Admin::SettingChanges changes;
@@ -170,10 +171,10 @@ asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target, cons
     co_return absl::FailedPreconditionError(absl::StrCat("the target refuses ",
                                                          Counted(at_target.refused_changes(), "setting", "settings"),
                                                          "; the others are applied"));
-  RestoreTarget::Notes changed;
-  for (const auto& [partition, note] : notes)
-    if (!note.has_retention) changed.emplace(partition, note).first->second.has_retention = true;
-  SLIP_CO_RETURN_IF_ERROR(co_await target.StoreNotes(std::move(changed)));
+  RestoreTarget::Checkpoints changed;
+  for (const auto& [partition, checkpoint] : checkpoints)
+    if (!checkpoint.has_retention) changed.emplace(partition, checkpoint).first->second.has_retention = true;
+  SLIP_CO_RETURN_IF_ERROR(co_await target.StoreCheckpoints(std::move(changed)));
   if (flags.backup.format != "json") PrintTo(stdout, "applied to {}\n", Counted(applied, "topic", "topics"));
   co_return absl::OkStatus();
 }

@@ -7,8 +7,9 @@
 
 namespace slipstream {
 
-// `notes`: of the chosen partitions. Says first how many records may go. Errors carry their exit codes.
-asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target, const RestoreTarget::Notes& notes,
+// `checkpoints`: of the chosen partitions. Says first how many records may go. Errors carry their exit codes.
+asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target,
+                                                     const RestoreTarget::Checkpoints& checkpoints,
                                                      const OpenedBackup& backup, const RestoreFlags& flags);
 
 }  // namespace slipstream

@@ -82,72 +82,74 @@ class ClusterRestoreRun {
 
   asio::awaitable<absl::Status> OpenAndRestore() {
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run)));
-    SLIP_CO_ASSIGN_OR_RETURN(RestoreTarget::Notes notes, ChosenNotes(flags_.partitions));
-    const std::set<std::string> own = FindOwnTopics(notes);
+    SLIP_CO_ASSIGN_OR_RETURN(RestoreTarget::Checkpoints checkpoints, ChosenCheckpoints(flags_.partitions));
+    const std::set<std::string> own = FindOwnTopics(checkpoints);
     if (flags_.applies_retention) {
-      for (const std::string& topic : DropNotesOfOtherBackups(notes))
+      for (const std::string& topic : DropCheckpointsOfOtherBackups(checkpoints))
         if (own.contains(topic))
           PrintTrouble(
               absl::StrCat(topic, " was restored from a moment that this backup lacks; set its retention yourself"));
-      co_return co_await ApplyRestoredRetention(target_, notes, backup_, flags_);
+      co_return co_await ApplyRestoredRetention(target_, checkpoints, backup_, flags_);
     }
-    const absl::StatusOr<std::set<std::string>> shortened = co_await target_.ForgetEmptiedTopics(notes);
+    const absl::StatusOr<std::set<std::string>> shortened = co_await target_.ForgetEmptiedTopics(checkpoints);
     if (!shortened.ok()) co_return CannotStart(shortened.status());
     for (const std::string& topic : *shortened)
       if (own.contains(topic))
         target_.Warn(
             absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
     // Further partitions get the moment of those that were restored before. One that is filled again does not.
-    SLIP_CO_ASSIGN_OR_RETURN(notes, ChosenNotes(notes.empty() ? std::vector<int32_t>() : flags_.partitions));
-    DropNotesOfOtherBackups(notes);
-    co_return co_await RestoreTopics(notes);
+    SLIP_CO_ASSIGN_OR_RETURN(checkpoints,
+                             ChosenCheckpoints(checkpoints.empty() ? std::vector<int32_t>() : flags_.partitions));
+    DropCheckpointsOfOtherBackups(checkpoints);
+    co_return co_await RestoreTopics(checkpoints);
   }
 
-  // Returns the notes that earlier runs with these topics and these names have left. `partitions`: empty for all.
-  absl::StatusOr<RestoreTarget::Notes> ChosenNotes(const std::vector<int32_t>& partitions) const {
+  // Returns the checkpoints that earlier runs with these topics and these names have left. `partitions`: empty for all.
+  absl::StatusOr<RestoreTarget::Checkpoints> ChosenCheckpoints(const std::vector<int32_t>& partitions) const {
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags_));
     const TopicFilter filter{topics, exclude};
-    RestoreTarget::Notes chosen;
-    for (const auto& [partition, note] : target_.notes()) {
+    RestoreTarget::Checkpoints chosen;
+    for (const auto& [partition, checkpoint] : target_.checkpoints()) {
       if (!partitions.empty() && std::ranges::count(partitions, partition.partition) == 0) continue;
-      SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(note.source_topic));
-      if (matches && names_.Of(note.source_topic) == partition.topic) chosen.emplace(partition, note);
+      SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(checkpoint.source_topic));
+      if (matches && names_.Of(checkpoint.source_topic) == partition.topic) chosen.emplace(partition, checkpoint);
     }
     return chosen;
   }
 
   // Returns the topics that the user may mean: those that --topic selects, or else those that this backup has.
-  std::set<std::string> FindOwnTopics(const RestoreTarget::Notes& notes) const {
+  std::set<std::string> FindOwnTopics(const RestoreTarget::Checkpoints& checkpoints) const {
     const std::optional<Moment>& newest = backup_.catalog.head().moment;
     std::set<std::string> seen, own;
-    for (const auto& [partition, note] : notes) {
+    for (const auto& [partition, checkpoint] : checkpoints) {
       if (!seen.insert(partition.topic).second) continue;
-      const bool is_in_newest = newest && newest->source.topics.contains(note.source_topic);
-      if (!flags_.topics.empty() || is_in_newest || backup_.FindPoint(note.point) != nullptr)
+      const bool is_in_newest = newest && newest->source.topics.contains(checkpoint.source_topic);
+      if (!flags_.topics.empty() || is_in_newest || backup_.FindPoint(checkpoint.point) != nullptr)
         own.insert(partition.topic);
     }
     return own;
   }
 
   // Also drops those of pruned moments. Returns their topics.
-  std::set<std::string> DropNotesOfOtherBackups(RestoreTarget::Notes& notes) const {
+  std::set<std::string> DropCheckpointsOfOtherBackups(RestoreTarget::Checkpoints& checkpoints) const {
     std::map<std::string, bool> is_in_backup;  // by point
     std::set<std::string> topics;
-    for (const auto& [partition, note] : notes) {
-      if (!is_in_backup.contains(note.point)) is_in_backup[note.point] = backup_.FindPoint(note.point) != nullptr;
-      if (!is_in_backup.at(note.point)) topics.insert(partition.topic);
+    for (const auto& [partition, checkpoint] : checkpoints) {
+      if (!is_in_backup.contains(checkpoint.point))
+        is_in_backup[checkpoint.point] = backup_.FindPoint(checkpoint.point) != nullptr;
+      if (!is_in_backup.at(checkpoint.point)) topics.insert(partition.topic);
     }
-    std::erase_if(notes, [&](const auto& each) { return !is_in_backup.at(each.second.point); });
+    std::erase_if(checkpoints, [&](const auto& each) { return !is_in_backup.at(each.second.point); });
     return topics;
   }
 
   // A restore that ended weeks ago must not choose the moment for further topics.
-  absl::Status CheckFurtherTopics(const RestoreTarget::Notes& notes, const RestorePlan& plan) const {
+  absl::Status CheckFurtherTopics(const RestoreTarget::Checkpoints& checkpoints, const RestorePlan& plan) const {
     std::set<std::string> restored;
-    for (const auto& [partition, note] : notes) {
-      if (note.step != RestoreStep::kConfigured) return absl::OkStatus();
-      restored.insert(note.source_topic);
+    for (const auto& [partition, checkpoint] : checkpoints) {
+      if (checkpoint.step != RestoreStep::kConfigured) return absl::OkStatus();
+      restored.insert(checkpoint.source_topic);
     }
     for (const auto& [topic, described] : plan.source.topics)
       if (!restored.contains(topic))
@@ -161,12 +163,12 @@ class ClusterRestoreRun {
     return absl::OkStatus();
   }
 
-  absl::Status ReportEarlierHoles(const RestoreTarget::Notes& notes) const {
+  absl::Status ReportEarlierHoles(const RestoreTarget::Checkpoints& checkpoints) const {
     bool has_hole = false;
-    for (const auto& [partition, note] : notes) {
-      if (note.has_hole)
+    for (const auto& [partition, checkpoint] : checkpoints) {
+      if (checkpoint.has_hole)
         PrintTrouble(absl::StrCat(partition.ToString(), " lacks records that an earlier run has passed"));
-      has_hole |= note.has_hole;
+      has_hole |= checkpoint.has_hole;
     }
     if (!has_hole || flags_.accepts_gaps) return absl::OkStatus();
     return WithExitCode(absl::DataLossError("a restore cannot fill a hole; add --accept-gaps to continue, or restore "
@@ -175,29 +177,29 @@ class ClusterRestoreRun {
   }
 
   // In the next run, "2h ago" and the default would select a different moment.
-  const MomentSummary* NotedMoment(const RestoreTarget::Notes& notes) const {
-    for (const auto& [partition, note] : notes)
-      if (flags_.at.empty() || note.words == HashOfWords(flags_.at)) return backup_.FindPoint(note.point);
+  const MomentSummary* NotedMoment(const RestoreTarget::Checkpoints& checkpoints) const {
+    for (const auto& [partition, checkpoint] : checkpoints)
+      if (flags_.at.empty() || checkpoint.words == HashOfWords(flags_.at)) return backup_.FindPoint(checkpoint.point);
     return nullptr;
   }
 
   // The same for "--from-time '2h ago'".
-  PartitionRanges NotedRanges(const RestoreTarget::Notes& notes, const MomentSummary* noted) const {
+  PartitionRanges NotedRanges(const RestoreTarget::Checkpoints& checkpoints, const MomentSummary* noted) const {
     PartitionRanges ranges;
     if (noted == nullptr) return ranges;
     const std::string point = backup_.NameOfPoint(*noted), range_flags = RangeFlagsOf(flags_);
-    for (const auto& [partition, note] : notes)
-      if (note.range && note.point == point && note.range_flags == range_flags)
-        ranges[{note.source_topic, partition.partition}] = *note.range;
+    for (const auto& [partition, checkpoint] : checkpoints)
+      if (checkpoint.range && checkpoint.point == point && checkpoint.range_flags == range_flags)
+        ranges[{checkpoint.source_topic, partition.partition}] = *checkpoint.range;
     return ranges;
   }
 
-  asio::awaitable<absl::Status> RestoreTopics(const RestoreTarget::Notes& notes) {
-    const MomentSummary* const noted = NotedMoment(notes);
+  asio::awaitable<absl::Status> RestoreTopics(const RestoreTarget::Checkpoints& checkpoints) {
+    const MomentSummary* const noted = NotedMoment(checkpoints);
     SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned,
-                             PlannedRestore::Make(backup_, flags_, noted, NotedRanges(notes, noted)));
+                             PlannedRestore::Make(backup_, flags_, noted, NotedRanges(checkpoints, noted)));
     if (noted != nullptr && noted != backup_.Choose(flags_.at))
-      SLIP_CO_RETURN_IF_ERROR(CannotStart(CheckFurtherTopics(notes, planned.plan)));
+      SLIP_CO_RETURN_IF_ERROR(CannotStart(CheckFurtherTopics(checkpoints, planned.plan)));
     RestoreOrder order{.point = backup_.NameOfPoint(planned.plan.summary), .words = HashOfWords(flags_.at)};
     order.range_flags = RangeFlagsOf(flags_);
     order.ranges = planned.ranges;
@@ -209,7 +211,7 @@ class ClusterRestoreRun {
     RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate);
     ClusterRestore restore(io_, config_, target_, order, source);
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
-    SLIP_CO_RETURN_IF_ERROR(ReportEarlierHoles(notes));
+    SLIP_CO_RETURN_IF_ERROR(ReportEarlierHoles(checkpoints));
     if (flags_.dry_run) co_return absl::OkStatus();
 
     RestoreProgress progress(flags_, planned.costs.disk_bytes);

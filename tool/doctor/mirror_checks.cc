@@ -14,7 +14,7 @@
 #include "mirror/plan/advice.h"
 #include "mirror/plan/migration_plan.h"
 #include "mirror/plan/target_trial.h"
-#include "mirror/position/position_store.h"
+#include "mirror/position/checkpoint_store.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
@@ -119,7 +119,7 @@ class MirrorCheckup {
     target_.ReportRate(partitions);
     CheckTargetRights(copies);
     std::vector<std::string> groups = {kOriginsGroup};
-    if (!source_id.empty()) groups.push_back(PositionsGroup(source_id, target_.metadata().cluster_id));
+    if (!source_id.empty()) groups.push_back(CheckpointsGroup(source_id, target_.metadata().cluster_id));
     CheckGroups(target_, groups, /*describe=*/false);
   }
 

@@ -33,13 +33,14 @@ asio::awaitable<void> AskCleanupPolicies(Admin& cluster, std::vector<std::string
 }
 
 // Asks only for a group that is listed: otherwise a new cluster would create a topic.
-asio::awaitable<void> AskListedPositions(Admin& target, const ClusterMetadata& source, NotesByPartition& notes) {
-  const std::string group = PositionsGroup(source.cluster_id, target.metadata().cluster_id);
-  const Admin::GroupFilter has_notes = [&](const ListedGroup& listed) { return listed.group_id == group; };
-  const GroupsOfCluster listed = co_await target.ListGroups(has_notes);
+asio::awaitable<void> AskListedCheckpoints(Admin& target, const ClusterMetadata& source,
+                                           CheckpointsByPartition& checkpoints) {
+  const std::string group = CheckpointsGroup(source.cluster_id, target.metadata().cluster_id);
+  const Admin::GroupFilter has_checkpoints = [&](const ListedGroup& listed) { return listed.group_id == group; };
+  const GroupsOfCluster listed = co_await target.ListGroups(has_checkpoints);
   if (listed.ids.empty()) co_return;
-  absl::StatusOr<NotesByPartition> read = co_await ReadPositionNotes(target, group);
-  if (read.ok()) notes = *std::move(read);
+  absl::StatusOr<CheckpointsByPartition> read = co_await ReadMirrorCheckpoints(target, group);
+  if (read.ok()) checkpoints = *std::move(read);
 }
 
 }  // namespace
@@ -62,7 +63,7 @@ asio::awaitable<void> ComparedTopics::Ask() {
   TaskGroup all(io_);
   all.Spawn(AskCleanupPolicies(a_, std::move(in_a), of_a));
   all.Spawn(AskCleanupPolicies(b_, std::move(in_b), of_b));
-  all.Spawn(AskListedPositions(b_, a_.metadata(), notes_));
+  all.Spawn(AskListedCheckpoints(b_, a_.metadata(), checkpoints_));
   co_await all.WaitForAll();
   for (const auto& [from, to] : topics_) {
     if (!of_a.contains(from) && !of_b.contains(to)) unknown.push_back(from);
@@ -79,7 +80,7 @@ asio::awaitable<ComparedTopics::Refusals> ComparedTopics::FindForbidden(const Si
                                                                         const TopicRenaming& names,
                                                                         const SecurityConfig& of_a) {
   std::set<std::string> copies;
-  for (const auto& [partition, note] : notes_) copies.insert(partition.topic);
+  for (const auto& [partition, checkpoint] : checkpoints_) copies.insert(partition.topic);
   NotesByTopic origins;
   if (!copies.empty()) {
     absl::StatusOr<NotesByTopic> noted = co_await ReadTopicNotes(b_, /*only_listed=*/true);
@@ -111,13 +112,13 @@ asio::awaitable<ComparedTopics::Refusals> ComparedTopics::FindForbidden(const Si
   co_return refusals;
 }
 
-// With the sides swapped, a repair would delete the original's keys. So the notes must lead from A to B, and not back.
+// With the sides swapped, a repair would delete the original's keys. So the checkpoints must lead from A to B only.
 asio::awaitable<void> ComparedTopics::ExplainFurtherKeys(std::set<std::string> topics) {
   if (topics.empty()) co_return;
-  NotesByPartition way_back;
-  co_await AskListedPositions(a_, b_.metadata(), way_back);
+  CheckpointsByPartition opposite;
+  co_await AskListedCheckpoints(a_, b_.metadata(), opposite);
   for (const std::string& topic : topics) {
-    const bool is_copy = FindNote({topic, 0}) != nullptr, is_original = way_back.contains({topic, 0});
+    const bool is_copy = FindCheckpoint({topic, 0}) != nullptr, is_original = opposite.contains({topic, 0});
     if (is_copy && !is_original)
       PrintTrouble(absl::StrCat(topic, ": B has missed tombstones, or others have written to it. `slipstream mirror ",
                                 "--repair-keys ", topic, "` deletes the keys that A lacks"));
@@ -126,24 +127,24 @@ asio::awaitable<void> ComparedTopics::ExplainFurtherKeys(std::set<std::string> t
   }
 }
 
-const PositionNote* ComparedTopics::FindNote(const TopicPartition& partition) const {
+const MirrorCheckpoint* ComparedTopics::FindCheckpoint(const TopicPartition& partition) const {
   const std::string& copy = topics_.at(partition.topic);
-  const auto found = notes_.find({copy, partition.partition});
-  if (found == notes_.end()) return nullptr;
+  const auto found = checkpoints_.find({copy, partition.partition});
+  if (found == checkpoints_.end()) return nullptr;
   const auto& [of_a, of_b] = topic_ids_.at(partition.topic);
-  const PositionNote& note = found->second;
+  const MirrorCheckpoint& checkpoint = found->second;
   const bool is_valid =
-      !AreDifferentTopics(note.source_topic_id, of_a) && !AreDifferentTopics(note.target_topic_id, of_b);
-  return is_valid ? &note : nullptr;
+      !AreDifferentTopics(checkpoint.source_topic_id, of_a) && !AreDifferentTopics(checkpoint.target_topic_id, of_b);
+  return is_valid ? &checkpoint : nullptr;
 }
 
 // An empty copy has no record that shows how far it is. But each of its offsets has taken at least one of the source.
 Offset ComparedTopics::CopiedTo(const TopicPartition& partition, const PartitionBounds& of_b) const {
-  const PositionNote* const note = FindNote(partition);
+  const MirrorCheckpoint* const checkpoint = FindCheckpoint(partition);
   const bool is_empty = of_b.start == of_b.end;
-  if (note == nullptr) return is_empty ? of_b.end : Offset{0};
-  if (note->next.target > of_b.end) return Offset{0};
-  return note->next.source + (is_empty ? of_b.end - note->next.target : 0);
+  if (checkpoint == nullptr) return is_empty ? of_b.end : Offset{0};
+  if (checkpoint->next.target > of_b.end) return Offset{0};
+  return checkpoint->next.source + (is_empty ? of_b.end - checkpoint->next.target : 0);
 }
 
 }  // namespace slipstream

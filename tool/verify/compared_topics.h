@@ -1,4 +1,4 @@
-// What two clusters say about the topics whose records `verify` compares: their cleanup policies, and a mirror's notes.
+// What two clusters say about the topics whose records `verify` compares: cleanup policies and checkpoints.
 #pragma once
 
 #include <absl/status/status.h>
@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "mirror/position/position_store.h"
+#include "mirror/position/checkpoint_store.h"
 #include "session/admin/admin.h"
 #include "tool/verify/compared_cluster.h"
 #include "tool/verify/partition_choice.h"
@@ -44,13 +44,14 @@ class ComparedTopics {
   Offset CopiedTo(const TopicPartition& partition, const PartitionBounds& of_b) const;
 
  private:
-  const PositionNote* FindNote(const TopicPartition& partition) const;  // nullptr: there is none about these topics
+  const MirrorCheckpoint* FindCheckpoint(
+      const TopicPartition& partition) const;  // nullptr: there is none about these topics
 
   asio::io_context& io_;
   Admin a_, b_;
   const MirroredTopics topics_;
   std::set<std::string> compacted_, only_compacted_;
-  NotesByPartition notes_;                                  // by B's names
+  CheckpointsByPartition checkpoints_;                      // by B's names
   std::map<std::string, std::pair<Uuid, Uuid>> topic_ids_;  // in A and B, at the time of Ask
 };
 

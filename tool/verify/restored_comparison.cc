@@ -122,18 +122,19 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartit
 }
 
 // Says beforehand why restored topics may differ from this moment.
-void WarnOfOtherRestores(const RestoreTarget::Notes& notes, const BackupSource& backup, const TopicRenaming& names,
-                         const std::vector<TopicPartition>& partitions) {
+void WarnOfOtherRestores(const RestoreTarget::Checkpoints& checkpoints, const BackupSource& backup,
+                         const TopicRenaming& names, const std::vector<TopicPartition>& partitions) {
   const std::string point = backup.backup().NameOfPoint(backup.plan().summary);
   for (const TopicPartition& each : partitions) {
-    const auto found = notes.find(names.Of(each));
-    if (found == notes.end()) continue;
-    const auto& [copy, note] = *found;
-    if (note.step == RestoreStep::kWriting)
+    const auto found = checkpoints.find(names.Of(each));
+    if (found == checkpoints.end()) continue;
+    const auto& [copy, checkpoint] = *found;
+    if (checkpoint.step == RestoreStep::kWriting)
       return PrintTrouble(absl::StrCat("the restore of topic ", copy.topic, " is not complete; run it again"));
-    if (note.range) return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored with ", note.range_flags));
-    if (note.point == point) continue;
-    const MomentSummary* const other = backup.backup().FindPoint(note.point);
+    if (checkpoint.range)
+      return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored with ", checkpoint.range_flags));
+    if (checkpoint.point == point) continue;
+    const MomentSummary* const other = backup.backup().FindPoint(checkpoint.point);
     return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored from another moment",
                                      other == nullptr ? "" : "; add --at '" + FormatMomentTime(other->time) + "'"));
   }
@@ -143,12 +144,12 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
                                                  const TopicRenaming& names, std::vector<TopicPartition>& partitions,
                                                  VerifyReport& report) {
   SLIP_CO_RETURN_IF_ERROR(co_await target.Open(/*only_looks=*/true));
-  WarnOfOtherRestores(target.notes(), backup, names, partitions);
+  WarnOfOtherRestores(target.checkpoints(), backup, names, partitions);
   const RestorePlan& plan = backup.plan();
   const std::string point = backup.backup().NameOfPoint(plan.summary);
   const auto is_restored = [&](const TopicPartition& each) {
-    const auto note = target.notes().find(names.Of(each));
-    return note != target.notes().end() && note->second.point == point && !note->second.range;
+    const auto checkpoint = target.checkpoints().find(names.Of(each));
+    return checkpoint != target.checkpoints().end() && checkpoint->second.point == point && !checkpoint->second.range;
   };
   std::vector<TopicPartition> restored;
   std::ranges::copy_if(partitions, std::back_inserter(restored), is_restored);
@@ -160,7 +161,7 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
     const TopicPartition copy = names.Of(partition);
     backup.staged().Prepare(partition);
     CommittedReader reader(backup.staged(), plan, ledger);
-    RestorableRecords expected(reader, plan, partition, target.notes().at(copy).first);
+    RestorableRecords expected(reader, plan, partition, target.checkpoints().at(copy).first);
     const auto compared = co_await CompareRestoredPartition(target.reader(), partition, copy, expected, report);
     if (!compared.ok())
       report.AddNotCompared(partition, compared.status());
@@ -182,12 +183,12 @@ asio::awaitable<absl::Status> AskAboutRestoreOrder(TaskGroup& tasks, const Clien
     RestoredPartition& partition =
         partitions.try_emplace(from, from, to, plan.partitions.at(from).mark.start).first->second;
     if (order.commits.contains(from)) partition.commits = order.commits.at(from);
-    const auto noted = target.notes().find(to);
-    if (noted != target.notes().end() && noted->second.point == order.point &&
+    const auto noted = target.checkpoints().find(to);
+    if (noted != target.checkpoints().end() && noted->second.point == order.point &&
         noted->second.source_topic == from.topic && !noted->second.range)
-      partition.note = noted->second;
+      partition.checkpoint = noted->second;
   }
-  facts = ExpectRestored(order, partitions, RestoreTarget::Notes());
+  facts = ExpectRestored(order, partitions, RestoreTarget::Checkpoints());
   facts.promise = Promise::kComplete;
   AuditedCluster cluster(tasks, client, target.metadata(), "target");
   co_await cluster.AskAsCopy(facts);

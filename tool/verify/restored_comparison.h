@@ -14,17 +14,17 @@
 
 namespace slipstream {
 
-// Compares those of `partitions` that the cluster's notes call restored from this moment, and removes them from the
-// list. Records that the cluster has deleted or added since are a difference, unless compaction has removed them.
+// Compares those of `partitions` that the cluster's checkpoints call restored from this moment, and removes them from
+// the list. Records that the cluster has deleted or added since are a difference, unless compaction has removed them.
 // Blocks.
 void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const TopicRenaming& names,
                                std::vector<TopicPartition>& partitions, VerifyReport& report);
 
 // Gathers the facts for `verify --complete BACKUP CLUSTER`.
-// Returns what the backup's moment, the restore's notes and the cluster say about these partitions, their topics and
-// their groups, for Promise::kComplete. `groups`: the patterns of --group; none: the groups that a restore chooses by
-// default. A partition that was not restored from this moment has no note. Changes nothing, and blocks. Errors carry
-// their exit codes.
+// Returns what the backup's moment, the restore's checkpoints and the cluster say about these partitions, their topics
+// and their groups, for Promise::kComplete. `groups`: the patterns of --group; none: the groups that a restore chooses
+// by default. A partition that was not restored from this moment has no checkpoint. Changes nothing, and blocks. Errors
+// carry their exit codes.
 absl::StatusOr<AuditFacts> AskRestoredCluster(const BackupSource& backup, const MirroredCluster& cluster,
                                               const TopicRenaming& names, const std::vector<TopicPartition>& partitions,
                                               const std::vector<std::string>& groups);

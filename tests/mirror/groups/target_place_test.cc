@@ -6,26 +6,26 @@ namespace slipstream {
 namespace {
 
 TEST(UnbrokenFrom, TrustsNoPairFromBeforeAJump) {
-  PositionNote note;
-  note.next = {Offset{40}, Offset{0}};
-  EXPECT_EQ(UnbrokenFrom(note), std::nullopt) << "it has no producer";
-  note.producer = {7, 0, 0};
-  note.Advance({Offset{190}, Offset{100}}, LeaderEpoch{0});
-  EXPECT_EQ(UnbrokenFrom(note), Offset{0});
+  MirrorCheckpoint checkpoint;
+  checkpoint.next = {Offset{40}, Offset{0}};
+  EXPECT_EQ(UnbrokenFrom(checkpoint), std::nullopt) << "it has no producer";
+  checkpoint.producer = {7, 0, 0};
+  checkpoint.Advance({Offset{190}, Offset{100}}, LeaderEpoch{0});
+  EXPECT_EQ(UnbrokenFrom(checkpoint), Offset{0});
   // The pairs on both sides of the jump have this offset of the target.
-  note.Jump({Offset{500}, Offset{100}}, LeaderEpoch{0}, ProducerForJump(note.producer, {}));
-  EXPECT_EQ(UnbrokenFrom(note), Offset{101});
-  note.Advance({Offset{800}, Offset{300}}, LeaderEpoch{0});
-  EXPECT_EQ(UnbrokenFrom(note), Offset{101});
+  checkpoint.Jump({Offset{500}, Offset{100}}, LeaderEpoch{0}, ProducerForJump(checkpoint.producer, {}));
+  EXPECT_EQ(UnbrokenFrom(checkpoint), Offset{101});
+  checkpoint.Advance({Offset{800}, Offset{300}}, LeaderEpoch{0});
+  EXPECT_EQ(UnbrokenFrom(checkpoint), Offset{101});
 }
 
 TEST(UnbrokenFrom, SeesAJumpBeforeTheFirstRecord) {
-  PositionNote note;
-  note.next = {Offset{0}, Offset{0}};
-  note.producer = {7, 0, 0};
-  note.Jump({Offset{500}, Offset{0}}, LeaderEpoch{0}, ProducerForJump(note.producer, {}));
-  note.Advance({Offset{800}, Offset{200}}, LeaderEpoch{0});
-  EXPECT_EQ(UnbrokenFrom(note), Offset{1});
+  MirrorCheckpoint checkpoint;
+  checkpoint.next = {Offset{0}, Offset{0}};
+  checkpoint.producer = {7, 0, 0};
+  checkpoint.Jump({Offset{500}, Offset{0}}, LeaderEpoch{0}, ProducerForJump(checkpoint.producer, {}));
+  checkpoint.Advance({Offset{800}, Offset{200}}, LeaderEpoch{0});
+  EXPECT_EQ(UnbrokenFrom(checkpoint), Offset{1});
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ Change Finds(std::optional<MirrorPosition> PositionEvidence::*method, const Mirr
 }
 Change Noted(const std::optional<MirrorPosition>& position) {
   return [=](PositionEvidence& evidence) {
-    evidence.note = PositionNote{.next = {{450}, {250}}, .last_epoch = {3}};
+    evidence.checkpoint = MirrorCheckpoint{.next = {{450}, {250}}, .last_epoch = {3}};
     evidence.noted = position;
   };
 }
@@ -85,18 +85,18 @@ MirrorPosition WithLostCommit(MirrorPosition position) {
   position.lost_commits.push_back({7, Offset{150}});
   return position;
 }
-const Choices kWaysBack = {{"back", Finds(&PositionEvidence::way_back, JumpTo(600))},
-                           {"back-ahead", Finds(&PositionEvidence::way_back, JumpTo(600, kAhead))},
-                           {"back-ahead-gap", Finds(&PositionEvidence::way_back, With(JumpTo(600, kAhead), {kGap}))}};
-const Choices kNotes = {
-    {"note", Noted(At(500))},
-    {"note-jump", Noted(JumpTo(500))},
-    {"note-gap", Noted(With(JumpTo(500), {kGap}))},
-    {"note-lost", Noted(At(500, kSourceLostRecords))},
-    {"note-others", Noted(With(JumpTo(500, kOthersWrote), {kBreak}))},
-    {"note-others-own", Noted(With(JumpTo(500, kOthersWrote), {kBreak, &MirrorPosition::has_own_behind}))},
-    {"note-others-51", Noted(AfterOthers(51))},
-    {"note-outdated", Noted(std::nullopt)}};
+const Choices kFailbacks = {{"back", Finds(&PositionEvidence::failback, JumpTo(600))},
+                            {"back-ahead", Finds(&PositionEvidence::failback, JumpTo(600, kAhead))},
+                            {"back-ahead-gap", Finds(&PositionEvidence::failback, With(JumpTo(600, kAhead), {kGap}))}};
+const Choices kCheckpoints = {
+    {"checkpoint", Noted(At(500))},
+    {"checkpoint-jump", Noted(JumpTo(500))},
+    {"checkpoint-gap", Noted(With(JumpTo(500), {kGap}))},
+    {"checkpoint-lost", Noted(At(500, kSourceLostRecords))},
+    {"checkpoint-others", Noted(With(JumpTo(500, kOthersWrote), {kBreak}))},
+    {"checkpoint-others-own", Noted(With(JumpTo(500, kOthersWrote), {kBreak, &MirrorPosition::has_own_behind}))},
+    {"checkpoint-others-51", Noted(AfterOthers(51))},
+    {"checkpoint-outdated", Noted(std::nullopt)}};
 const Choices kOffsets = {
     {"same", Finds(&PositionEvidence::same_offsets, JumpTo(300))},
     {"same-ahead", Finds(&PositionEvidence::same_offsets, JumpTo(200, kAhead))},
@@ -117,11 +117,12 @@ const Choices kDoubts = {{"last-same", LastRecords(Sameness::kSame, 3)},
                          {"last-differs", LastRecords(Sameness::kDifferent, 3)},
                          {"last-differs-election", LastRecords(Sameness::kDifferent, 4, 480)},
                          {"last-differs-later-election", LastRecords(Sameness::kDifferent, 4, 520)}};
-const Choices kEvents = {{"new-topic", Seen(kNewTopic)},
-                         {"lost-copied", Seen(kSourceLostRecords, 470)},
-                         {"lost-fetched", Seen(kSourceLostRecords, 510)},
-                         {"copy-deleted", [](PositionEvidence& evidence) { evidence.deleted_copy_of = kCopyProducer; }},
-                         {"notes-unread", [](PositionEvidence& evidence) { evidence.are_notes_read = false; }}};
+const Choices kEvents = {
+    {"new-topic", Seen(kNewTopic)},
+    {"lost-copied", Seen(kSourceLostRecords, 470)},
+    {"lost-fetched", Seen(kSourceLostRecords, 510)},
+    {"copy-deleted", [](PositionEvidence& evidence) { evidence.deleted_copy_of = kCopyProducer; }},
+    {"checkpoints-unread", [](PositionEvidence& evidence) { evidence.are_checkpoints_read = false; }}};
 const Choices kAnswers = {{"all=end", Says("", StartPlace::kEnd)},
                           {"t=beginning", Says("t", StartPlace::kBeginning)},
                           {"t=time", Says("t", StartPlace::kTime)},
@@ -131,14 +132,14 @@ const Choices kAnswers = {{"all=end", Says("", StartPlace::kEnd)},
                           {"common-end", Says("", StartPlace::kCommonEnd)}};
 const Choices kRuns = {{"first-start", Sets(&StartAnswers::is_first_start)},
                        {"has-copied", Sets(&StartAnswers::has_copied)},
-                       {"notes-refused", Sets(&StartAnswers::are_notes_refused)}};
+                       {"checkpoints-refused", Sets(&StartAnswers::are_checkpoints_refused)}};
 
 // Without a change no method finds the copy's end.
 PositionEvidence Unchanged() {
   return {.source = {"t", 0},
           .gathered = Finding::kAskedOffsets,
           .compared = At(10, kNoPlace),
-          .are_notes_read = true,
+          .are_checkpoints_read = true,
           .asked = {{10}, {1000}, Offset{900}}};
 }
 
@@ -165,13 +166,13 @@ struct Outcome {
 
 // Chooses as PositionDecider does: the evidence gets a finding of `all` only when that is needed.
 Outcome Gather(const PositionEvidence& all) {
-  PositionEvidence evidence{.source = all.source, .note = all.note, .must_compare = all.must_compare};
+  PositionEvidence evidence{.source = all.source, .checkpoint = all.checkpoint, .must_compare = all.must_compare};
   Outcome outcome;
   while ((outcome.choice = ChoosePosition(evidence)).ok() && outcome.choice->needs != Finding::kNone) {
     const PositionFinding needs = outcome.choice->needs;
     if (!evidence.lacks(needs)) return {absl::InternalError("a finding is needed again"), {}};
     outcome.findings.push_back(evidence.gathered = needs);
-    if (needs == Finding::kWayBack) evidence.way_back = all.way_back;
+    if (needs == Finding::kFailback) evidence.failback = all.failback;
     if (needs == Finding::kNoted) evidence.noted = all.noted;
     if (needs == Finding::kSameOffsets) evidence.same_offsets = all.same_offsets;
     if (needs == Finding::kRepaired) evidence.repaired = all.repaired;
@@ -181,9 +182,9 @@ Outcome Gather(const PositionEvidence& all) {
     if (needs == Finding::kEpochEnd) evidence.epoch_end = all.epoch_end;
     if (needs == Finding::kAskedOffsets) evidence.asked = all.asked;
     if (needs != Finding::kKnown) continue;
-    std::tie(evidence.question, evidence.lost_from, evidence.deleted_copy_of, evidence.are_notes_read,
+    std::tie(evidence.question, evidence.lost_from, evidence.deleted_copy_of, evidence.are_checkpoints_read,
              evidence.answers) =
-        std::tie(all.question, all.lost_from, all.deleted_copy_of, all.are_notes_read, all.answers);
+        std::tie(all.question, all.lost_from, all.deleted_copy_of, all.are_checkpoints_read, all.answers);
   }
   return outcome;
 }
@@ -200,7 +201,7 @@ std::string Shown(const absl::StatusOr<PositionChoice>& choice) {
                                                                  {kAhead, " ahead?"}};
   const MirrorPosition& position = choice->position;
   return absl::StrCat(position.source_next.value, position.is_jump ? " jump" : "", position.has_gap ? " gap" : "",
-                      choice->follows_note ? " by-note" : "", choice->is_unproved ? " unproved" : "",
+                      choice->follows_checkpoint ? " by-checkpoint" : "", choice->is_unproved ? " unproved" : "",
                       kQuestions.at(position.question));
 }
 
@@ -208,7 +209,7 @@ PositionEvidence EvidenceOf(const std::vector<std::string>& names) {
   PositionEvidence evidence = Unchanged();
   size_t found = 0;
   for (const Choices* list :
-       {&kWaysBack, &kNotes, &kOffsets, &kRepairs, &kRecords, &kDoubts, &kEvents, &kAnswers, &kRuns}) {
+       {&kFailbacks, &kCheckpoints, &kOffsets, &kRepairs, &kRecords, &kDoubts, &kEvents, &kAnswers, &kRuns}) {
     for (const std::string& name : names) {
       if (!list->contains(name)) continue;
       list->at(name)(evidence);
@@ -223,22 +224,22 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> rows = {
       // Which method counts.
       {{}, "10 no-place?"},
-      {{"back", "note", "repair", "equal-late"}, "600 jump"},
+      {{"back", "checkpoint", "repair", "equal-late"}, "600 jump"},
       {{"back-ahead", "equal-late"}, "600 jump ahead?"},
       {{"back-ahead-gap", "equal-late"}, "700"},
       {{"back-ahead-gap", "equal"}, "600 jump gap ahead?"},
-      {{"note", "repair", "equal"}, "500 by-note"},
-      {{"note-others"}, "500 jump by-note others?"},
-      {{"note-others", "equal-compacted"}, "250 jump"},
-      {{"note-others", "equal-compacted-not-last"}, "500 jump by-note others?"},
-      {{"note-others", "equal-gap"}, "500 jump by-note others?"},
-      {{"note-others-51", "equal"}, "550 others?"},
-      {{"note-others-51", "equal", "common-end"}, "550 jump"},
-      {{"note-others-51", "equal-late"}, "700"},
-      {{"note-others-51", "equal-compacted"}, "250 jump"},
-      {{"note-others", "repair", "equal"}, "400 jump"},
-      {{"note-others-own", "repair", "equal"}, "500 jump by-note others?"},
-      {{"note-outdated", "same", "equal"}, "550"},
+      {{"checkpoint", "repair", "equal"}, "500 by-checkpoint"},
+      {{"checkpoint-others"}, "500 jump by-checkpoint others?"},
+      {{"checkpoint-others", "equal-compacted"}, "250 jump"},
+      {{"checkpoint-others", "equal-compacted-not-last"}, "500 jump by-checkpoint others?"},
+      {{"checkpoint-others", "equal-gap"}, "500 jump by-checkpoint others?"},
+      {{"checkpoint-others-51", "equal"}, "550 others?"},
+      {{"checkpoint-others-51", "equal", "common-end"}, "550 jump"},
+      {{"checkpoint-others-51", "equal-late"}, "700"},
+      {{"checkpoint-others-51", "equal-compacted"}, "250 jump"},
+      {{"checkpoint-others", "repair", "equal"}, "400 jump"},
+      {{"checkpoint-others-own", "repair", "equal"}, "500 jump by-checkpoint others?"},
+      {{"checkpoint-outdated", "same", "equal"}, "550"},
       {{"same", "equal"}, "300 jump"},
       {{"same-ahead", "equal"}, "550"},
       {{"same-ahead", "equal-compacted"}, "200 jump ahead?"},
@@ -248,41 +249,41 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
       {{"same-lost-commit", "equal-late"}, "700"},
       {{"same-own-end", "equal-late"}, "200 jump ahead?"},
       // Topics without ids.
-      {{"note", "last-same"}, "500 by-note"},
-      {{"note", "last-gone"}, "500 by-note unproved"},
-      {{"note-jump", "last-differs"}, "500 jump by-note unproved"},
-      {{"note", "last-gone-lower-epoch"}, "500 by-note other-records?"},
-      {{"note", "last-differs"}, "500 by-note other-records?"},
-      {{"note", "last-differs-election"}, "480 by-note lost?"},
-      {{"note", "last-differs-later-election"}, "500 by-note other-records?"},
-      {{"note-lost", "last-same"}, "500 by-note other-records?"},
-      {{"note-lost", "last-differs-later-election"}, "500 by-note lost?"},
+      {{"checkpoint", "last-same"}, "500 by-checkpoint"},
+      {{"checkpoint", "last-gone"}, "500 by-checkpoint unproved"},
+      {{"checkpoint-jump", "last-differs"}, "500 jump by-checkpoint unproved"},
+      {{"checkpoint", "last-gone-lower-epoch"}, "500 by-checkpoint other-records?"},
+      {{"checkpoint", "last-differs"}, "500 by-checkpoint other-records?"},
+      {{"checkpoint", "last-differs-election"}, "480 by-checkpoint lost?"},
+      {{"checkpoint", "last-differs-later-election"}, "500 by-checkpoint other-records?"},
+      {{"checkpoint-lost", "last-same"}, "500 by-checkpoint other-records?"},
+      {{"checkpoint-lost", "last-differs-later-election"}, "500 by-checkpoint lost?"},
       {{"equal", "last-differs"}, "550"},
       // What the run has seen.
-      {{"note", "new-topic"}, "500 by-note new-topic?"},
-      {{"note", "lost-copied"}, "470 by-note lost?"},
-      {{"note", "lost-fetched"}, "500 by-note"},
-      {{"note-jump", "lost-fetched"}, "500 jump by-note lost?"},
+      {{"checkpoint", "new-topic"}, "500 by-checkpoint new-topic?"},
+      {{"checkpoint", "lost-copied"}, "470 by-checkpoint lost?"},
+      {{"checkpoint", "lost-fetched"}, "500 by-checkpoint"},
+      {{"checkpoint-jump", "lost-fetched"}, "500 jump by-checkpoint lost?"},
       {{"lost-copied"}, "470 lost?"},
       {{"equal", "copy-deleted"}, "550 jump lacks?"},
       {{"equal", "copy-deleted", "t=beginning"}, "550 jump lacks?"},
       {{"equal", "copy-deleted", "common-end"}, "550 jump"},
       {{"expired", "copy-deleted"}, "10 jump"},
-      {{"equal", "notes-unread"}, "550"},
-      {{"new", "notes-unread"}, "10"},
-      {{"expired", "notes-unread"}, "UNAVAILABLE"},
-      {{"note-gap", "notes-unread"}, "500 jump gap by-note"},
+      {{"equal", "checkpoints-unread"}, "550"},
+      {{"new", "checkpoints-unread"}, "10"},
+      {{"expired", "checkpoints-unread"}, "UNAVAILABLE"},
+      {{"checkpoint-gap", "checkpoints-unread"}, "500 jump gap by-checkpoint"},
       // --start-at
       {{"new", "all=end", "first-start"}, "1000 jump"},
       {{"new", "all=end"}, "10"},
-      {{"new", "all=end", "notes-refused"}, "FAILED_PRECONDITION"},
-      {{"new", "t=time", "notes-refused"}, "900 jump"},
+      {{"new", "all=end", "checkpoints-refused"}, "FAILED_PRECONDITION"},
+      {{"new", "t=time", "checkpoints-refused"}, "900 jump"},
       {{"new", "t-0=5000"}, "INVALID_ARGUMENT"},
-      {{"note", "new-topic", "t=beginning"}, "10 jump by-note"},
-      {{"note", "new-topic", "t=beginning", "has-copied"}, "500 by-note new-topic?"},
-      {{"note", "new-topic", "common-end"}, "500 by-note new-topic?"},
-      {{"note-lost", "t-0=20"}, "500 by-note lost?"},
-      {{"note-lost", "t-0=800"}, "800 jump by-note"},
+      {{"checkpoint", "new-topic", "t=beginning"}, "10 jump by-checkpoint"},
+      {{"checkpoint", "new-topic", "t=beginning", "has-copied"}, "500 by-checkpoint new-topic?"},
+      {{"checkpoint", "new-topic", "common-end"}, "500 by-checkpoint new-topic?"},
+      {{"checkpoint-lost", "t-0=20"}, "500 by-checkpoint lost?"},
+      {{"checkpoint-lost", "t-0=800"}, "800 jump by-checkpoint"},
       {{"back-ahead-gap", "common-end"}, "600 jump gap"},
       {{"back-ahead-gap", "t-0=800"}, "800 jump"},
   };
@@ -291,25 +292,25 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
 }
 
 TEST(PositionChoice, ACommonEndThatHasExpiredIsAGap) {
-  PositionEvidence evidence = EvidenceOf({"note-lost", "common-end"});
+  PositionEvidence evidence = EvidenceOf({"checkpoint-lost", "common-end"});
   evidence.asked.start = Offset{530};
   const Outcome outcome = Gather(evidence);
-  ASSERT_EQ(Shown(outcome.choice), "530 jump gap by-note");
+  ASSERT_EQ(Shown(outcome.choice), "530 jump gap by-checkpoint");
   EXPECT_EQ(outcome.choice->position.gap_start, Offset{500});
 }
 
 TEST(PositionChoice, OnlyDoubtsCostFurtherRequests) {
   const std::vector<std::pair<std::vector<std::string>, std::vector<PositionFinding>>> rows = {
-      {{"back", "note"}, {Finding::kWayBack, Finding::kKnown}},
-      {{"note", "t=beginning"}, {Finding::kWayBack, Finding::kNoted, Finding::kKnown}},
-      {{"note", "last-same"}, {Finding::kWayBack, Finding::kNoted, Finding::kLastRecords, Finding::kKnown}},
-      {{"note", "last-differs-election"},
-       {Finding::kWayBack, Finding::kNoted, Finding::kLastRecords, Finding::kSourceEpoch, Finding::kEpochEnd,
+      {{"back", "checkpoint"}, {Finding::kFailback, Finding::kKnown}},
+      {{"checkpoint", "t=beginning"}, {Finding::kFailback, Finding::kNoted, Finding::kKnown}},
+      {{"checkpoint", "last-same"}, {Finding::kFailback, Finding::kNoted, Finding::kLastRecords, Finding::kKnown}},
+      {{"checkpoint", "last-differs-election"},
+       {Finding::kFailback, Finding::kNoted, Finding::kLastRecords, Finding::kSourceEpoch, Finding::kEpochEnd,
         Finding::kKnown}},
-      {{"note-others", "repair"}, {Finding::kWayBack, Finding::kNoted, Finding::kRepaired, Finding::kKnown}},
-      {{"same", "copy-deleted"}, {Finding::kWayBack, Finding::kSameOffsets, Finding::kKnown}},
+      {{"checkpoint-others", "repair"}, {Finding::kFailback, Finding::kNoted, Finding::kRepaired, Finding::kKnown}},
+      {{"same", "copy-deleted"}, {Finding::kFailback, Finding::kSameOffsets, Finding::kKnown}},
       {{"t=beginning"},
-       {Finding::kWayBack, Finding::kSameOffsets, Finding::kRepaired, Finding::kCompared, Finding::kKnown,
+       {Finding::kFailback, Finding::kSameOffsets, Finding::kRepaired, Finding::kCompared, Finding::kKnown,
         Finding::kAskedOffsets}}};
   for (const auto& [names, expected] : rows)
     EXPECT_EQ(Gather(EvidenceOf(names)).findings, expected) << testing::PrintToString(names);
@@ -327,13 +328,13 @@ void CheckRules(const PositionEvidence& evidence) {
   unasked.answers = {};
   const PositionChoice own = ChoosePosition(unasked).value();
   PositionEvidence undoubted = unasked;
-  std::tie(undoubted.must_compare, undoubted.question, undoubted.deleted_copy_of, undoubted.are_notes_read) =
+  std::tie(undoubted.must_compare, undoubted.question, undoubted.deleted_copy_of, undoubted.are_checkpoints_read) =
       std::tuple(false, kNone, -1, true);
   const MirrorPosition end = ChoosePosition(undoubted).value().position;
 
   EXPECT_EQ(position.target_end, end.target_end) << "only the target says where records go";
-  if (choice.follows_note) {
-    EXPECT_TRUE(evidence.noted && !evidence.way_back);
+  if (choice.follows_checkpoint) {
+    EXPECT_TRUE(evidence.noted && !evidence.failback);
   }
   if (choice.answer) {
     EXPECT_TRUE(own.position.question != kNone || own.position.is_empty) << "a known position is moved";
@@ -352,12 +353,12 @@ void CheckRules(const PositionEvidence& evidence) {
 }
 
 TEST(PositionChoice, TheRulesHoldWhateverTheMethodsFind) {
-  Multiply({kWaysBack, kNotes, kOffsets, kRepairs, kRecords, kEvents}, CheckRules);
+  Multiply({kFailbacks, kCheckpoints, kOffsets, kRepairs, kRecords, kEvents}, CheckRules);
 }
 
 TEST(PositionChoice, TheRulesHoldWithEachDoubtAndAnswer) {
-  Multiply({kRuns, kAnswers, kEvents, kDoubts, kNotes}, CheckRules);
-  for (const Choices* method : {&kWaysBack, &kOffsets, &kRecords})
+  Multiply({kRuns, kAnswers, kEvents, kDoubts, kCheckpoints}, CheckRules);
+  for (const Choices* method : {&kFailbacks, &kOffsets, &kRecords})
     Multiply({kRuns, kAnswers, kEvents, *method}, CheckRules);
 }
 

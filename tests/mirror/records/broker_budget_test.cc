@@ -14,7 +14,7 @@ TEST(BrokerBudget, FollowsRateAndRoundTrip) {
   struct Row {
     int64_t rate;  // MB/s
     int round_trip_ms;
-    int64_t queue, link;  // MB
+    int64_t queue, network;  // MB
   };
   for (const Row& row : {Row{0, 0, 2, 0},
                          {1, 0, 2, 0},
@@ -33,7 +33,7 @@ TEST(BrokerBudget, FollowsRateAndRoundTrip) {
       budget.OnConfirmed(row.rate * kMegabyte / 1000, now += std::chrono::milliseconds(1));
     const BudgetNeed need = budget.Need(now);
     EXPECT_EQ((need.queue_bytes + kMegabyte / 2) / kMegabyte, row.queue);
-    EXPECT_EQ((need.link_bytes + kMegabyte / 2) / kMegabyte, row.link);
+    EXPECT_EQ((need.network_bytes + kMegabyte / 2) / kMegabyte, row.network);
   }
 }
 
@@ -75,8 +75,8 @@ TEST(DivideBudgets, GivesEachItsNeedOrAnEqualPart) {
       {"near brokers share the buffer", {fast, fast, fast}, {16, 16, 16}, 48},
       {"a slow one leaves the rest", {fast, slow, fast, fast}, {15, 3, 15, 15}, 48},
       {"an idle one takes nothing", {fast, idle}, {48, 48}, 48},
-      {"a long link exceeds the buffer", {far, slow}, {100, 3}, 100},
-      {"long links share the memory", {far, far, {900, 20, 0, true}}, {70, 70, 20}, 160},
+      {"a distant network exceeds the buffer", {far, slow}, {100, 3}, 100},
+      {"distant networks share the memory", {far, far, {900, 20, 0, true}}, {70, 70, 20}, 160},
   };
   for (const Row& row : rows) {
     const Budgets budgets = DivideBudgets(row.needs, 48, 160);

@@ -43,7 +43,7 @@ TEST(AppendCount, CountsOnlyItsProducerThroughAllEpochs) {
   EXPECT_EQ(count->records, 6);
   EXPECT_EQ(count->epoch_start, 4);
   EXPECT_EQ(count->first_batch, Offset{102});
-  EXPECT_EQ(count->checkpoint, Offset{110});
+  EXPECT_EQ(count->counted_to, Offset{110});
   const auto ends_with = [&](int64_t offset, const ProducerStamp& by) {
     const std::vector<std::byte> batch = BatchAtTarget(offset, by);
     return count->EndsWith(RecordBatchView(batch));

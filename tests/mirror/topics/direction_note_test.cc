@@ -8,11 +8,11 @@ namespace slipstream {
 namespace {
 
 // A mirror began at these offsets, and has copied `records` since.
-PositionNote CopiedSinceOffsets(int64_t source, int64_t target, int64_t records) {
-  PositionNote note;
-  note.next = {Offset{source}, Offset{target}};
-  note.Advance({Offset{source + records}, Offset{target + records}}, LeaderEpoch{0});
-  return note;
+MirrorCheckpoint CopiedSinceOffsets(int64_t source, int64_t target, int64_t records) {
+  MirrorCheckpoint checkpoint;
+  checkpoint.next = {Offset{source}, Offset{target}};
+  checkpoint.Advance({Offset{source + records}, Offset{target + records}}, LeaderEpoch{0});
+  return checkpoint;
 }
 
 TEST(DirectionNote, TheStoredTextKeepsItsMeaning) {
@@ -31,8 +31,8 @@ TEST(DirectionNote, OtherTextsAreNoNotes) {
 }
 
 TEST(HasWrittenLastRecords, OnlyTheDirectionThatWroteLastCounts) {
-  const PositionNote there = CopiedSinceOffsets(10, 0, 20), swapped = CopiedSinceOffsets(20, 30, 0),
-                     back = CopiedSinceOffsets(20, 30, 5);
+  const MirrorCheckpoint there = CopiedSinceOffsets(10, 0, 20), swapped = CopiedSinceOffsets(20, 30, 0),
+                         back = CopiedSinceOffsets(20, 30, 5);
   EXPECT_FALSE(HasWrittenLastRecords({{}}));
   EXPECT_TRUE(HasWrittenLastRecords({{&there}, {}}));
   EXPECT_TRUE(HasWrittenLastRecords({{&there, &swapped}}));
@@ -48,8 +48,8 @@ TEST(HasWrittenLastRecords, OnlyTheDirectionThatWroteLastCounts) {
 }
 
 TEST(CopiedFrom, ACopyThatBeganLateLacksTheRecordsBefore) {
-  const PositionNote whole = CopiedSinceOffsets(0, 0, 5), late = CopiedSinceOffsets(20, 0, 5),
-                     without_first_pair = CopiedSinceOffsets(30, 10, 5);
+  const MirrorCheckpoint whole = CopiedSinceOffsets(0, 0, 5), late = CopiedSinceOffsets(20, 0, 5),
+                         without_first_pair = CopiedSinceOffsets(30, 10, 5);
   for (const bool is_partial : {false, true}) {
     EXPECT_EQ(CopiedFrom(&whole, is_partial), Offset{0});
     EXPECT_EQ(CopiedFrom(&late, is_partial), Offset{20});

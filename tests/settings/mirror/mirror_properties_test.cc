@@ -226,7 +226,7 @@ TEST(MirrorProperties, WrongOnesAreNamed) {
   EXPECT_THAT(FlowErrorOf(absl::StrCat(kTwoClusters,
                                        "east->west.enabled=true\nwest->east.enabled=true\n"
                                        "replication.policy.class=IdentityReplicationPolicy\n")),
-              HasSubstr("circle"));
+              HasSubstr("replication loop"));
 }
 
 // Kafka 4.0 stopped leaving these out (KIP-1074).

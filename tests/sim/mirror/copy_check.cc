@@ -74,7 +74,7 @@ void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
     const std::string of = absl::StrCat(what, " is a copy of ", written.record.offset.value);
     if (written.fate != Fate::kCommitted) trace_.Report("COMMITTED", absl::StrCat(of, ", which is not committed"));
     if (source < next_) trace_.Report("ONCE", absl::StrCat(of, ", again"));
-    // A note that goes back permits duplicates. A mirror that finds the end of the copy needs none.
+    // A checkpoint that goes back permits duplicates. A mirror that finds the end of the copy needs none.
     if (source >= after_last_batch_) next_ = std::max(next_, after_last_batch_);
     for (size_t skipped = next_; skipped < source; ++skipped)
       if (IsMissing(written_[skipped]))
@@ -134,36 +134,38 @@ int64_t CopyCheck::CountMissing(Offset from, Offset to) const {
 }
 
 // A new producer, or epoch, may begin before the end of the copy, and double records. That is right where the mirror
-// had to count offsets that the source has removed since the last note, and then not by more than these.
-void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
-  // The next mirror may have read the notes before a late one arrives.
-  const Offset noted = std::exchange(noted_, is_late ? std::min(noted_, note.next.source) : note.next.source);
+// had to count offsets that the source has removed since the last checkpoint, and then not by more than these.
+void CopyCheck::OnNoted(const MirrorCheckpoint& checkpoint, bool is_late) {
+  // The next mirror may have read the checkpoints before a late one arrives.
+  const Offset noted =
+      std::exchange(noted_, is_late ? std::min(noted_, checkpoint.next.source) : checkpoint.next.source);
   const bool has_compared = std::exchange(may_lack_position_, may_lack_position_ && is_late);
-  // A note of an older epoch may arrive late. The next mirror sees that it no longer counts.
-  const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
-  if (!is_late) timely_note_of_ = *producer;
-  late_note_of_ = *producer == timely_note_of_ ? std::nullopt : std::optional(*producer);
+  // A checkpoint of an older epoch may arrive late. The next mirror sees that it no longer counts.
+  const auto [producer, is_unknown] =
+      producers_.emplace(checkpoint.producer.producer_id, checkpoint.producer.producer_epoch);
+  if (!is_late) timely_checkpoint_of_ = *producer;
+  late_checkpoint_of_ = *producer == timely_checkpoint_of_ ? std::nullopt : std::optional(*producer);
   const auto later = std::next(producer);
-  // An earlier note may have named an epoch that nobody has written with.
+  // An earlier checkpoint may have named an epoch that nobody has written with.
   const bool is_unused = !is_late && *producer > last_producer_;
   const bool is_new = is_unused || (is_unknown && (later == producers_.end() || later->first != producer->first));
-  // The same holds once a newer producer id has written. Such a note permits no duplicate.
-  const bool is_outdated = is_late && note.producer.producer_id < last_producer_.first;
-  if (!is_new || is_outdated || note.next.source >= copied_to()) return;
-  const auto next =
-      std::ranges::find_if(written_, [&](const Written& written) { return written.record.offset >= note.next.source; });
+  // The same holds once a newer producer id has written. Such a checkpoint permits no duplicate.
+  const bool is_outdated = is_late && checkpoint.producer.producer_id < last_producer_.first;
+  if (!is_new || is_outdated || checkpoint.next.source >= copied_to()) return;
+  const auto next = std::ranges::find_if(
+      written_, [&](const Written& written) { return written.record.offset >= checkpoint.next.source; });
   const int64_t doubled = std::count_if(next, written_.begin() + static_cast<ptrdiff_t>(next_),
                                         [this](const Written& written) { return IsMissing(written); });
-  const Offset from = std::min(noted, note.next.source);
+  const Offset from = std::min(noted, checkpoint.next.source);
   const int64_t missing = CountMissing(from, copied_to());
   if (doubled > missing && !has_compared)
-    trace_.Report("ONCE", absl::StrCat(name_, ": a note goes back to ", note.next.source.value, " from ",
+    trace_.Report("ONCE", absl::StrCat(name_, ": a checkpoint goes back to ", checkpoint.next.source.value, " from ",
                                        copied_to().value, ", though only ", missing, " offsets are missing"));
   next_ = static_cast<size_t>(next - written_.begin());
 }
 
 bool CopyCheck::CanBePlaced(bool ends_late) const {
-  if (!may_lack_position_ && !ends_late && !HasOutdatedNote()) return true;
+  if (!may_lack_position_ && !ends_late && !HasOutdatedCheckpoint()) return true;
   const auto is_removed = [this](size_t source) { return source != kNone && written_[source].is_removed; };
   return !rows_repeat_ && doubles_ == 0 && std::ranges::none_of(copies_, is_removed);
 }

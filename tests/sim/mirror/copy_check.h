@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "tests/sim/mirror/model_log.h"
 #include "tests/sim/trace.h"
 
@@ -26,10 +26,10 @@ class CopyCheck {
   void OnRemoved(Offset offset);
   void OnRemovedBelow(Offset start);
   // The mirror has written down how far it is.
-  void OnNoted(const PositionNote& note, bool is_late);  // is_late: it came over a closed connection
+  void OnNoted(const MirrorCheckpoint& checkpoint, bool is_late);  // is_late: it came over a closed connection
 
-  // Somebody has deleted the note. A mirror that starts before the next one compares records.
-  void OnPositionDeleted() { may_lack_position_ = true; }
+  // Somebody has deleted the checkpoint. A mirror that starts before the next one compares records.
+  void OnCheckpointDeleted() { may_lack_position_ = true; }
 
   // At the target.
   void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);  // REQUIRES: it was appended
@@ -40,11 +40,11 @@ class CopyCheck {
   void CheckKeys(const std::map<std::string, std::string>& at_target);
 
   bool has_all() const;
-  // Returns false if neither a note nor the source's records show where the copy ends. `ends_late`: a dead mirror's
-  // request has outdated the note.
+  // Returns false if neither a checkpoint nor the source's records show where the copy ends. `ends_late`: a dead
+  // mirror's request has outdated the checkpoint.
   bool CanBePlaced(bool ends_late) const;
-  // Returns true if a dead mirror's note has replaced that of the producer which has written last.
-  bool HasOutdatedNote() const { return late_note_of_ && *late_note_of_ != last_producer_; }
+  // Returns true if a dead mirror's checkpoint has replaced that of the producer which has written last.
+  bool HasOutdatedCheckpoint() const { return late_checkpoint_of_ && *late_checkpoint_of_ != last_producer_; }
   Offset copied_to() const;  // of the source: after the last copied record
   // Returns where a group continues that has read the source up to `read`, so that it repeats nothing.
   Offset TargetOf(Offset read) const;
@@ -75,11 +75,11 @@ class CopyCheck {
   sim::Trace& trace_;
   const std::string name_;
   const bool rows_repeat_;
-  std::pair<int64_t, int16_t> last_producer_;                // id and epoch of the target's last batch
-  std::pair<int64_t, int16_t> timely_note_of_;               // id and epoch of the last note that was not late
-  int32_t last_sequence_ = -1;                               // its first one
-  size_t after_last_batch_ = 0;                              // next_, without the notes since that batch
-  std::optional<std::pair<int64_t, int16_t>> late_note_of_;  // nullopt: the stored note has replaced none too late
+  std::pair<int64_t, int16_t> last_producer_;         // id and epoch of the target's last batch
+  std::pair<int64_t, int16_t> timely_checkpoint_of_;  // id and epoch of the last checkpoint that was not late
+  int32_t last_sequence_ = -1;                        // its first one
+  size_t after_last_batch_ = 0;                       // next_, without the checkpoints since that batch
+  std::optional<std::pair<int64_t, int16_t>> late_checkpoint_of_;  // nullopt: the stored one replaced none late
   std::vector<Written> written_;
   std::map<Offset, size_t> by_offset_;
   std::vector<size_t> copies_;  // by their offsets: of which record; kNone: a repair wrote it
@@ -88,7 +88,7 @@ class CopyCheck {
   bool may_lack_position_ = false;
   Offset noted_{0};                                  // of the source
   Offset start_{0};                                  // of the source's log
-  std::set<std::pair<int64_t, int16_t>> producers_;  // with their epochs, that notes have named
+  std::set<std::pair<int64_t, int16_t>> producers_;  // with their epochs, that checkpoints have named
 };
 
 }  // namespace slipstream::mirror_sim

@@ -68,8 +68,8 @@ MirrorOptions MirrorOptions::Draw(uint64_t seed) {
     o.repair_keys_max = static_cast<int32_t>(random.Chance({1, 2}) ? random.Between(o.keys / 4 + 1, o.keys) : 0);
   }
   if (seed % 8 == 1 || seed % 16 == 2) {
-    o.delete_positions_every = Ms(random.Between(2000, 20'000));
-    o.repeated_rows = 0;  // without a position only the user knows which of them were copied
+    o.delete_checkpoints_every = Ms(random.Between(2000, 20'000));
+    o.repeated_rows = 0;  // without a checkpoint only the user knows which of them were copied
   }
   if (seed % 3 == 1 && o.source_age == Age::kNew) o.withheld = {static_cast<uint32_t>(random.Between(1, 3)), 4};
   if (seed % 61 == 60) {  // enough for a fetch session of quiet partitions
@@ -96,7 +96,7 @@ std::string MirrorOptions::ToString() const {
       " ms, killed within ", requests_until_kill_max, " requests, away within ", away_max.count(), " ms, paused every ",
       pause_every.count(), " ms for up to ", pause_max.count(), " ms, faults last ", faults_last.count(),
       " ms, tombstones ", Text(tombstones), ", repairs ", Text(repairs), " of up to ", repair_keys_max,
-      " keys at once, positions deleted every ", delete_positions_every.count(), " ms, withheld ", Text(withheld));
+      " keys at once, checkpoints deleted every ", delete_checkpoints_every.count(), " ms, withheld ", Text(withheld));
 }
 
 SharingOptions SharingOptions::Draw(uint64_t seed) {
@@ -109,7 +109,7 @@ SharingOptions SharingOptions::Draw(uint64_t seed) {
   common.records_before /= 4;
   common.produce_every = Ms(random.Between(200, 2000));
   common.tombstones = common.repairs = common.withheld = {0, 1};
-  common.delete_positions_every = Ms(0);
+  common.delete_checkpoints_every = Ms(0);
   common.look_for_records_every = Ms(100);
   // A dead member holds up the others for 10 seconds.
   common.requests_until_kill_max *= 8;

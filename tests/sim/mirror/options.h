@@ -57,7 +57,7 @@ struct MirrorOptions {
   Ms group_commit_every{300};
   Ratio repairs{0, 1};  // of the mirrors; the last two repair if there are tombstones
   int32_t repair_keys_max = 0;
-  Ms delete_positions_every{0};
+  Ms delete_checkpoints_every{0};
   Ms faults_last{20'000};
 
   int32_t busy_partitions() const { return partitions - quiet_partitions; }

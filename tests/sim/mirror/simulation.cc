@@ -59,7 +59,7 @@ class Simulation {
       co_await world_.CheckGroup(partition, end);
     }
     co_await world_.Sleep(kIdle);  // the target may have had all, while the mirror has yet to copy some records again
-    if (options_.delete_positions_every.count() > 0) world_.target().DeleteGroup(kNotes);
+    if (options_.delete_checkpoints_every.count() > 0) world_.target().DeleteGroup(kCheckpoints);
     co_await world_.StopCleanly(last);
     world_.CheckNoted();
     const uint64_t writes = world_.writes();

@@ -67,9 +67,9 @@ void SourceClients::Start() {
   spawn(options_.elect_every, [this](int32_t partition) {
     (random_.Chance({1, 2}) ? SourceLog(partition) : TargetLog(partition)).BeginEpoch();
   });
-  spawn(options_.delete_positions_every, [this](int32_t) {
-    target_.DeleteGroup(kNotes);
-    for (CopyCheck& check : checks_) check.OnPositionDeleted();
+  spawn(options_.delete_checkpoints_every, [this](int32_t) {
+    target_.DeleteGroup(kCheckpoints);
+    for (CopyCheck& check : checks_) check.OnCheckpointDeleted();
   });
   spawn(options_.forget_every, [this](int32_t partition) {
     if (random_.Chance({1, 4})) TargetLog(partition).ForgetEarlierBatches();

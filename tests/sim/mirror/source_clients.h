@@ -1,5 +1,5 @@
 // What else happens in the clusters: producers and consumers of the source, and brokers that compact and remove
-// records, elect leaders and forget producers; people who delete the mirror's positions.
+// records, elect leaders and forget producers; people who delete the mirror's checkpoints.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@
 namespace slipstream::mirror_sim {
 
 inline constexpr char kReaders[] = "readers";  // a group at the source
-inline constexpr char kNotes[] = "slipstream-mirror-positions.source.target";
+inline constexpr char kCheckpoints[] = "slipstream-mirror-positions.source.target";
 
 class SourceClients {
  public:

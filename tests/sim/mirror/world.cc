@@ -98,7 +98,8 @@ ModelCluster::Events World::TargetEvents() {
               [this](const std::string& group, int32_t log, const GroupOffset& offset) {
                 trace_.Tell("group ", group, " at ", offset.offset.value, " of ", target_.NameOf(log).ToString(), " ",
                             offset.metadata, IsRequestLate(log) ? ", late" : "");
-                if (const std::optional<PositionNote> note = ParsePositionNote(offset.metadata)) OnNoted(log, *note);
+                if (const std::optional<MirrorCheckpoint> checkpoint = ParseMirrorCheckpoint(offset.metadata))
+                  OnNoted(log, *checkpoint);
                 if (group != kReaders) return;
                 CheckOf(log).OnGroupMoved(source_.offsets(kReaders)[log].offset, offset.offset,
                                           target_.logs()[static_cast<size_t>(log)].OffsetsBelow(offset.offset));
@@ -123,10 +124,10 @@ void World::OnAppended(int32_t log, ByteSpan batch, const ModelLog::Appended& ap
       trace_.violation() && ((appended.is_unchecked && (is_late || was_late)) || follows_late_with_a_jump);
 }
 
-// Late requests may also arrive between the next mirror's search and its note.
-void World::OnNoted(int32_t log, const PositionNote& note) {
+// Late requests may also arrive between the next mirror's search and its checkpoint.
+void World::OnNoted(int32_t log, const MirrorCheckpoint& checkpoint) {
   if (trace_.violation()) return;
-  CheckOf(log).OnNoted(note, IsRequestLate(log));
+  CheckOf(log).OnNoted(checkpoint, IsRequestLate(log));
   is_undecidable_ = trace_.violation() && ends_late_[log];
 }
 
@@ -137,11 +138,11 @@ void World::OnNotice(Process& process, const FollowNotice& notice) {
   if (observers_.on_notice && process.is_alive()) observers_.on_notice(process, notice);
 }
 
-// By an outdated note with another producer id, the copied records look like somebody else's.
+// By an outdated checkpoint with another producer id, the copied records look like somebody else's.
 bool World::SaysNoPlace(const FollowNotice& notice) {
   return absl::StrContains(notice.text, "are not in the source's") ||
          (absl::StrContains(notice.text, "something else has written") &&
-          CheckOf(source_.LogOf(notice.partitions.at(0)).value()).HasOutdatedNote());
+          CheckOf(source_.LogOf(notice.partitions.at(0)).value()).HasOutdatedCheckpoint());
 }
 
 // The mirror asks its user for --start-at. That is right only if nothing else can tell.
@@ -239,9 +240,10 @@ asio::awaitable<void> World::CheckGroup(int32_t log, Offset read) {
   const int64_t repeated_max = check.is_whole() ? 0 : std::max<int64_t>(0, check.CountUncopied(read, end));
   const Offset wanted = check.TargetOf(read) + -repeated_max;
   source_.offsets(kReaders)[log].offset = read;
-  const auto is_before_a_jump = [&] {  // the mirror may note one meanwhile
-    const std::optional<PositionNote> note = ParsePositionNote(target_.offsets(kNotes)[log].metadata);
-    return !note || !TranslateByNote(*note, std::min(read, note->next.source)).before;
+  const auto is_before_a_jump = [&] {  // the mirror may store one meanwhile
+    const std::optional<MirrorCheckpoint> checkpoint =
+        ParseMirrorCheckpoint(target_.offsets(kCheckpoints)[log].metadata);
+    return !checkpoint || !TranslateByCheckpoint(*checkpoint, std::min(read, checkpoint->next.source)).before;
   };
   if (is_before_a_jump()) co_return;
   const auto give_up_at = now() + kGroupMax;
@@ -253,8 +255,8 @@ asio::awaitable<void> World::CheckGroup(int32_t log, Offset read) {
 }
 
 void World::CheckNoted() {
-  if (std::cmp_less(target_.offsets(kNotes).size(), options_.partitions))
-    trace_.Report("NOTED", "a mirror has ended without a position of each partition");
+  if (std::cmp_less(target_.offsets(kCheckpoints).size(), options_.partitions))
+    trace_.Report("NOTED", "a mirror has ended without a checkpoint of each partition");
 }
 
 }  // namespace slipstream::mirror_sim

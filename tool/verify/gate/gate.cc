@@ -153,8 +153,8 @@ absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compare
   return json ? error : MarkReported(error);
 }
 
-// No note says where a group belongs in a copy without notes, so waiting for its commits would not help.
-void MarkGroupsWithoutNotes(const AuditFacts& facts, const TopicRenaming& names, AuditReport& report) {
+// No checkpoint says where a group belongs in a copy without checkpoints, so waiting for its commits would not help.
+void MarkGroupsWithoutCheckpoints(const AuditFacts& facts, const TopicRenaming& names, AuditReport& report) {
   std::set<TopicPartition> unnoted;
   for (const AuditItem& item : report.items)
     if (item.cause == Cause::kNoNote) unnoted.insert({names.Of(item.name), item.partition});
@@ -189,7 +189,7 @@ AuditReport JudgeGateFacts(const VerifyOrder& order, const GateFacts& gathered) 
   if (!report.items.empty()) return report;
   report = Judge(gathered.facts);
   if (order.b.brokers.empty()) MarkLostRecords(gathered.facts, report);
-  MarkGroupsWithoutNotes(gathered.facts, order.names, report);
+  MarkGroupsWithoutCheckpoints(gathered.facts, order.names, report);
   if (gathered.facts.groups.empty() && !order.options.groups.empty() && gathered.facts.groups_listed.ok())
     PrintTrouble(absl::StrCat("no group that matches '", absl::StrJoin(order.options.groups, ","),
                               "' has offsets of these topics in A"));

@@ -158,11 +158,11 @@ class GateGatherer {
            a_->cluster()->admin().metadata().brokers == b_->cluster()->admin().metadata().brokers;
   }
 
-  // The mirror's notes come first. Topics without any may be a link's, and are then asked for once more.
+  // The mirror's checkpoints come first. Topics without any may be a link's, and are then asked for once more.
   asio::awaitable<void> AskTwoClusters() {
     NotedCopyOrder noted;
     noted.promise = promise();
-    co_await AskByNotes(noted);
+    co_await AskByCheckpoints(noted);
     MirroredTopics unnoted;
     for (const TopicFacts& topic : facts().topics)
       if (topic.notes.empty() && topic.source.ok() && topic.copy.ok()) unnoted[topic.name] = topic.copy_name;
@@ -172,11 +172,11 @@ class GateGatherer {
       const auto found = proof.notes.find({topic.name, partition});
       return found == proof.notes.end() ? std::nullopt : std::optional(found->second);
     };
-    if (!proof.notes.empty()) co_await AskByNotes(noted);
+    if (!proof.notes.empty()) co_await AskByCheckpoints(noted);
     proof.Complete(facts());
   }
 
-  asio::awaitable<void> AskByNotes(const NotedCopyOrder& noted) {
+  asio::awaitable<void> AskByCheckpoints(const NotedCopyOrder& noted) {
     absl::StatusOr<AuditFacts> gathered = co_await GatherNotedCopy(tasks_, config_, noted);
     facts() = AuditFacts();
     if (gathered.ok())

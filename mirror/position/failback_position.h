@@ -1,4 +1,4 @@
-// The way back after a failover: the old source becomes the target. The notes of the mirror that copied in the other
+// In a failback the old source becomes the target. The checkpoints of the mirror that copied in the other
 // direction, which lie in the present source, tell where both logs are alike last.
 #pragma once
 
@@ -7,15 +7,14 @@
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
+#include "mirror/position/mirror_checkpoint.h"
 #include "mirror/position/mirror_position.h"
-#include "mirror/position/position_note.h"
 
 namespace slipstream {
 
-// `there`: the note of that mirror, so its source is our target. nullopt: it tells nothing any more.
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindWayBack(PartitionReader& source, TopicPartition from,
-                                                                           PartitionReader& target, TopicPartition to,
-                                                                           PositionNote there);
+// `there`: the checkpoint of that mirror, so its source is our target. nullopt: it tells nothing any more.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindFailbackPosition(
+    PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to, MirrorCheckpoint there);
 
 // Returns whether there are records from `start` to `end` that a mirror copies. kUnavailable: a transaction is open
 // there, which may still be committed.

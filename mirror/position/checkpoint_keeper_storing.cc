@@ -1,98 +1,98 @@
-// The part of PositionNotes that stores the notes, and notices when the target has lost them.
+// The part of CheckpointKeeper that stores the checkpoints, and notices when the target has lost them.
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "mirror/position/position_notes.h"
+#include "mirror/position/checkpoint_keeper.h"
 
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kNoteInterval{5}, kLookForDeletedInterval{30};
-constexpr size_t kSampledNotes = 1'000;
-constexpr std::chrono::milliseconds kNoteRetry{200};
-constexpr std::chrono::milliseconds kLastNotesMax{2'000};
+constexpr std::chrono::seconds kCheckpointInterval{5}, kLookForDeletedInterval{30};
+constexpr size_t kSampledCheckpoints = 1'000;
+constexpr std::chrono::milliseconds kCheckpointRetry{200};
+constexpr std::chrono::milliseconds kLastCheckpointsMax{2'000};
 // From storing a new producer id to reading it again. Another mirror's request has this long to arrive.
 constexpr std::chrono::nanoseconds kOtherProposalMin = std::chrono::milliseconds(100),
                                    kOtherProposalMax = std::chrono::seconds(1);
 
-bool NeedsStoredNote(const MirroredPartition& partition) {
+bool NeedsStoredCheckpoint(const MirroredPartition& partition) {
   return partition.state() == MirrorState::kRunning || partition.state() == MirrorState::kPaused;
 }
 
 }  // namespace
 
-asio::awaitable<void> PositionNotes::Run() {
-  store_all_at_ = std::chrono::steady_clock::now() + kNoteInterval;
+asio::awaitable<void> CheckpointKeeper::Run() {
+  store_all_at_ = std::chrono::steady_clock::now() + kCheckpointInterval;
   auto look_at = std::chrono::steady_clock::now() + kLookForDeletedInterval;
   while (!tasks_.cancelled()) {
     const auto now = std::chrono::steady_clock::now();
     if (now >= look_at) {
-      const bool has_sample = co_await HasSampleOfNotes();
+      const bool has_sample = co_await HasSampleOfCheckpoints();
       if (!has_sample) co_await FindDeleted();
       look_at = std::chrono::steady_clock::now() + kLookForDeletedInterval;
       continue;
     }
     const bool all = now >= store_all_at_;
-    if (all) store_all_at_ = now + kNoteInterval;
+    if (all) store_all_at_ = now + kCheckpointInterval;
     if (!all && !std::exchange(is_wanted_, false)) {
       co_await pause_.For(store_all_at_ - now);
     } else if (!co_await Store(all)) {
       is_wanted_ = true;
-      co_await pause_.For(kNoteRetry);
+      co_await pause_.For(kCheckpointRetry);
     }
   }
   co_await tasks_.WaitForAll();
 }
 
-bool PositionNotes::HasProposals() const {
+bool CheckpointKeeper::HasProposals() const {
   return std::ranges::any_of(may_wait_, [this](const TopicPartition& name) {
     const auto found = partitions_.find(name);
     return found != partitions_.end() && found->second.ProposesId();
   });
 }
 
-std::vector<PositionNotes::Noted*> PositionNotes::ListWaiting() {
+std::vector<CheckpointKeeper::Noted*> CheckpointKeeper::ListWaiting() {
   std::vector<Noted*> waiting;
   std::erase_if(may_wait_, [&](const TopicPartition& name) {
     const auto found = partitions_.find(name);
     if (found == partitions_.end()) return true;
     Noted& noted = found->second;
     if (noted.Waits()) waiting.push_back(&noted);
-    return noted.awaited_epoch < LeaderEpoch{0} && !noted.awaits_first_note;
+    return noted.awaited_epoch < LeaderEpoch{0} && !noted.awaits_first_checkpoint;
   });
   return waiting;
 }
 
-std::vector<PositionNotes::Noted*> PositionNotes::ListWaitingOrMoved() {
+std::vector<CheckpointKeeper::Noted*> CheckpointKeeper::ListWaitingOrMoved() {
   std::vector<Noted*> listed = ListWaiting();
   for (auto& [name, noted] : partitions_) {
-    if (!noted.note || noted.Waits()) continue;
+    if (!noted.checkpoint || noted.Waits()) continue;
     const MirroredPartition& partition = noted.partition;
-    const Offset next = partition.is_attached() ? partition.copied_to : noted.note->next.source;
+    const Offset next = partition.is_attached() ? partition.copied_to : noted.checkpoint->next.source;
     if (next != noted.noted_to) listed.push_back(&noted);
   }
   return listed;
 }
 
-asio::awaitable<bool> PositionNotes::YieldToOtherMirrors() {
+asio::awaitable<bool> CheckpointKeeper::YieldToOtherMirrors() {
   if (!HasProposals()) co_return true;
   const absl::Status read = co_await store_.Read();
   if (!read.ok() || tasks_.cancelled()) co_return HasToDoWithout();
   for (Noted* const waiting : ListWaiting()) {
     Noted& noted = *waiting;
-    const PositionNote* const stored = store_.Find(noted.partition.target);
-    if (!noted.ProposesId() || !noted.note || stored == nullptr) continue;
+    const MirrorCheckpoint* const stored = store_.Find(noted.partition.target);
+    if (!noted.ProposesId() || !noted.checkpoint || stored == nullptr) continue;
     const int64_t id = stored->producer.producer_id;
-    if (id == noted.note->producer.producer_id || id == noted.replaced_producer_id) continue;
-    noted.awaits_first_note = false;  // or it would jump, and fence the other mirror
-    noted.note = std::nullopt;
+    if (id == noted.checkpoint->producer.producer_id || id == noted.replaced_producer_id) continue;
+    noted.awaits_first_checkpoint = false;  // or it would jump, and fence the other mirror
+    noted.checkpoint = std::nullopt;
     owner_.LookForPosition(noted.partition, {.why = absl::AbortedError("another mirror has begun the copy")});
   }
   co_return true;
 }
 
-asio::awaitable<bool> PositionNotes::Store(bool all) {
+asio::awaitable<bool> CheckpointKeeper::Store(bool all) {
   while (is_storing_) co_await store_ended_.Wait();
   is_storing_ = true;
   const bool have_all = co_await StoreNow(all);
@@ -101,23 +101,23 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
   co_return have_all;
 }
 
-asio::awaitable<bool> PositionNotes::StoreNow(bool all) {
+asio::awaitable<bool> CheckpointKeeper::StoreNow(bool all) {
   const auto began_at = std::chrono::steady_clock::now();
   bool may_go_on = co_await YieldToOtherMirrors();
   if (!owner_.IsHeardByGroup()) co_return tasks_.cancelled();
   struct Sent {
     TopicPartition source;
     uint64_t detaches;
-    bool waited;  // for this note
+    bool waited;  // for this checkpoint
   };
   std::vector<Sent> all_sent;
-  std::vector<PositionStore::Entry> entries;
+  std::vector<CheckpointStore::Entry> entries;
   for (Noted* const listed : all ? ListWaitingOrMoved() : ListWaiting()) {
     Noted& noted = *listed;
-    if (!noted.note) continue;
-    if (noted.partition.is_attached()) noted.note = NoteNow(noted.partition);  // which keeps older pairs
-    entries.push_back({noted.partition.target, *noted.note});
-    entries.back().note.read_epoch = std::max(noted.note->read_epoch, noted.awaited_epoch);
+    if (!noted.checkpoint) continue;
+    if (noted.partition.is_attached()) noted.checkpoint = CheckpointNow(noted.partition);  // which keeps older pairs
+    entries.push_back({noted.partition.target, *noted.checkpoint});
+    entries.back().checkpoint.read_epoch = std::max(noted.checkpoint->read_epoch, noted.awaited_epoch);
     all_sent.push_back({noted.partition.source, noted.detaches, noted.Waits()});
   }
   if (entries.empty()) co_return true;
@@ -142,15 +142,15 @@ asio::awaitable<bool> PositionNotes::StoreNow(bool all) {
     const bool is_stored = stored.contains(partition.target);
     have_all = have_all && (is_stored || !waits);
     if (waits && !is_stored && !is_running)
-      partition.BecomeFindingPosition(absl::UnavailableError("its position cannot be noted in the target yet"));
+      partition.BecomeFindingPosition(absl::UnavailableError("its checkpoint cannot be stored in the target yet"));
     if (!is_stored && !(waits && (is_running || !noted.has_jumped) && HasToDoWithout())) continue;
-    if (const PositionNote* const note = store_.Find(partition.target); note != nullptr && is_stored) {
-      noted.noted_to = note->next.source;
-      noted.replaced_producer_id = note->producer.producer_id;
+    if (const MirrorCheckpoint* const checkpoint = store_.Find(partition.target); checkpoint != nullptr && is_stored) {
+      noted.noted_to = checkpoint->next.source;
+      noted.replaced_producer_id = checkpoint->producer.producer_id;
     }
     if (!waits) continue;
-    if (is_running) noted.note->read_epoch = std::exchange(noted.awaited_epoch, LeaderEpoch{-1});
-    noted.awaits_first_note = false;
+    if (is_running) noted.checkpoint->read_epoch = std::exchange(noted.awaited_epoch, LeaderEpoch{-1});
+    noted.awaits_first_checkpoint = false;
     owner_.OnNoted(partition);
     has_begun = true;
   }
@@ -158,14 +158,14 @@ asio::awaitable<bool> PositionNotes::StoreNow(bool all) {
   co_return have_all || tasks_.cancelled();
 }
 
-asio::awaitable<void> PositionNotes::StoreLast() {
+asio::awaitable<void> CheckpointKeeper::StoreLast() {
   if (tasks_.cancelled()) co_return;
   const auto wait = std::make_shared<LastStore>(tasks_);  // of this call: a stop may come during a handover
   tasks_.Spawn(StoreAllAndWake(wait));
-  if (!wait->is_done) co_await wait->pause.For(kLastNotesMax);
+  if (!wait->is_done) co_await wait->pause.For(kLastCheckpointsMax);
 }
 
-asio::awaitable<void> PositionNotes::StoreAllAndWake(std::shared_ptr<LastStore> wait) {
+asio::awaitable<void> CheckpointKeeper::StoreAllAndWake(std::shared_ptr<LastStore> wait) {
   co_await Store(/*all=*/true);
   const bool has_lost = co_await FindDeleted();
   if (has_lost) co_await Store(/*all=*/true);
@@ -173,26 +173,26 @@ asio::awaitable<void> PositionNotes::StoreAllAndWake(std::shared_ptr<LastStore> 
   wait->pause.Interrupt();
 }
 
-asio::awaitable<bool> PositionNotes::HasSampleOfNotes() {
-  if (store_.is_refused() || partitions_.size() <= kSampledNotes) co_return false;
+asio::awaitable<bool> CheckpointKeeper::HasSampleOfCheckpoints() {
+  if (store_.is_refused() || partitions_.size() <= kSampledCheckpoints) co_return false;
   std::vector<TopicPartition> sample;
   auto each = partitions_.lower_bound(sample_from_);
-  for (size_t seen = 0; seen < partitions_.size() && sample.size() < kSampledNotes; ++seen, ++each) {
+  for (size_t seen = 0; seen < partitions_.size() && sample.size() < kSampledCheckpoints; ++seen, ++each) {
     if (each == partitions_.end()) each = partitions_.begin();
-    if (NeedsStoredNote(each->second.partition)) sample.push_back(each->second.partition.target);
+    if (NeedsStoredCheckpoint(each->second.partition)) sample.push_back(each->second.partition.target);
   }
   sample_from_ = each == partitions_.end() ? TopicPartition() : each->first;
   if (sample.empty()) co_return true;
   std::ranges::sort(sample);
-  co_return co_await store_.HasNotesOf(std::move(sample));
+  co_return co_await store_.HasCheckpointsOf(std::move(sample));
 }
 
-asio::awaitable<bool> PositionNotes::FindDeleted() {
+asio::awaitable<bool> CheckpointKeeper::FindDeleted() {
   if (tasks_.cancelled() || store_.is_refused() || partitions_.empty()) co_return false;
-  const absl::StatusOr<NotesByPartition> present = co_await store_.Look();
+  const absl::StatusOr<CheckpointsByPartition> present = co_await store_.Look();
   bool has_lost = false;
   for (auto& [name, noted] : partitions_) {
-    if (!present.ok() || !NeedsStoredNote(noted.partition) || present->contains(noted.partition.target)) continue;
+    if (!present.ok() || !NeedsStoredCheckpoint(noted.partition) || present->contains(noted.partition.target)) continue;
     noted.noted_to = {};
     has_lost = true;
   }

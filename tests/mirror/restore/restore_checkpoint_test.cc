@@ -1,4 +1,4 @@
-#include "mirror/restore/restore_note.h"
+#include "mirror/restore/restore_checkpoint.h"
 
 #include <gtest/gtest.h>
 
@@ -9,25 +9,26 @@
 namespace slipstream {
 namespace {
 
-TEST(RestoreNote, OnlyANoteWithoutRangeHasTheFirstFormat) {
-  RestoreNote note;
-  EXPECT_NE(PrintRestoreNote(note, SIZE_MAX).find(R"("restore":1)"), std::string::npos);
-  note.range = OffsetRange{Offset{3}, Offset{9}};
-  note.range_flags = "--to-offset 9";
-  note.next.target = Offset{5};
+TEST(RestoreCheckpoint, OnlyACheckpointWithoutRangeHasTheFirstFormat) {
+  RestoreCheckpoint checkpoint;
+  EXPECT_NE(PrintRestoreCheckpoint(checkpoint, SIZE_MAX).find(R"("restore":1)"), std::string::npos);
+  checkpoint.range = OffsetRange{Offset{3}, Offset{9}};
+  checkpoint.range_flags = "--to-offset 9";
+  checkpoint.next.target = Offset{5};
   const RecordSet transaction(OffsetRange{Offset{4}, Offset{6}}, 7);
-  const RecordSet chosen = RecordSet(*note.range).Without(transaction);
+  const RecordSet chosen = RecordSet(*checkpoint.range).Without(transaction);
   const NotedWrite earlier{"other", transaction, {Offset{0}, Offset{2}}, 2, true};
-  note.append = AppendNote{"life", "point", {5, 500, 70, 1}, Offset{40}, Offset{55}, {earlier}, chosen, Offset{1}};
-  const std::string text = PrintRestoreNote(note, SIZE_MAX);
+  checkpoint.append =
+      AppendCheckpoint{"life", "point", {5, 500, 70, 1}, Offset{40}, Offset{55}, {earlier}, chosen, Offset{1}};
+  const std::string text = PrintRestoreCheckpoint(checkpoint, SIZE_MAX);
   EXPECT_NE(text.find(R"("restore":2)"), std::string::npos);
-  const std::optional<RestoreNote> parsed = ParseRestoreNote(text);
+  const std::optional<RestoreCheckpoint> parsed = ParseRestoreCheckpoint(text);
   ASSERT_TRUE(parsed && parsed->append);
-  EXPECT_EQ(PrintRestoreNote(*parsed, SIZE_MAX), text);
+  EXPECT_EQ(PrintRestoreCheckpoint(*parsed, SIZE_MAX), text);
   EXPECT_EQ(parsed->AllAppends(), (std::vector<NotedWrite>{earlier, {"life", chosen, {Offset{40}, Offset{55}}, 5}}));
 }
 
-TEST(RestoreNote, NoRecordOfTwoWritesIsWantedAgain) {
+TEST(RestoreCheckpoint, NoRecordOfTwoWritesIsWantedAgain) {
   constexpr int64_t kEnd = 4;
   std::vector<RecordSet> all;
   for (int64_t from = 0; from < kEnd; ++from) {

@@ -1,4 +1,4 @@
-#include "mirror/position/way_back.h"
+#include "mirror/position/failback_position.h"
 
 #include <algorithm>
 #include <utility>
@@ -16,21 +16,21 @@ struct WrittenByMirror {
   int64_t tombstones = 0;  // of a repair that was killed, which are no copies
 };
 
-// Returns true if another producer's batch lies where the note has the mirror's last one. The copy has lost records
-// then, and clients' records have taken their offsets.
-asio::awaitable<absl::StatusOr<bool>> HasOthersBeforeNote(PartitionReader& reader, TopicPartition partition,
-                                                          const PositionNote& note) {
-  if (note.producer.base_sequence <= 0) co_return false;
+// Returns true if another producer's batch lies where the checkpoint has the mirror's last one. The copy has lost
+// records then, and clients' records have taken their offsets.
+asio::awaitable<absl::StatusOr<bool>> HasOthersBeforeCheckpoint(PartitionReader& reader, TopicPartition partition,
+                                                                const MirrorCheckpoint& checkpoint) {
+  if (checkpoint.producer.base_sequence <= 0) co_return false;
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
-  if (end < note.next.target) co_return false;
+  if (end < checkpoint.next.target) co_return false;
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<ProducerStamp> last,
-                           co_await ReadNextProducer(reader, std::move(partition), note.next.target));
-  co_return last.has_value() && last->producer_id != note.producer.producer_id;
+                           co_await ReadNextProducer(reader, std::move(partition), checkpoint.next.target));
+  co_return last.has_value() && last->producer_id != checkpoint.producer.producer_id;
 }
 
-// Returns what the mirror has written after its note.
-asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterNote(PartitionReader& reader, TopicPartition partition,
-                                                               Offset start, ProducerStamp producer) {
+// Returns what the mirror has written after its checkpoint.
+asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterCheckpoint(PartitionReader& reader, TopicPartition partition,
+                                                                     Offset start, ProducerStamp producer) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
   CommittedBatches batches(reader, std::move(partition), start);
   WrittenByMirror written{start};
@@ -73,9 +73,8 @@ asio::awaitable<absl::StatusOr<bool>> HasRecords(PartitionReader& reader, TopicP
   co_return false;
 }
 
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindWayBack(PartitionReader& source, TopicPartition from,
-                                                                           PartitionReader& target, TopicPartition to,
-                                                                           PositionNote there) {
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindFailbackPosition(
+    PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to, MirrorCheckpoint there) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
@@ -86,10 +85,10 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindWayBack(Parti
   if (source_start > there.next.target) {
     position.has_gap = true;  // nobody knows how many of the deleted records were copied from the target
   } else {
-    SLIP_CO_ASSIGN_OR_RETURN(const bool has_lost, co_await HasOthersBeforeNote(source, from, there));
+    SLIP_CO_ASSIGN_OR_RETURN(const bool has_lost, co_await HasOthersBeforeCheckpoint(source, from, there));
     if (has_lost) co_return std::nullopt;
     SLIP_CO_ASSIGN_OR_RETURN(const WrittenByMirror written,
-                             co_await ReadAfterNote(source, from, there.next.target, there.producer));
+                             co_await ReadAfterCheckpoint(source, from, there.next.target, there.producer));
     const absl::StatusOr<CountedPlace> place =
         co_await CountCopied(target, to, there.next.source, written.end - there.next.target - written.tombstones);
     if (absl::IsOutOfRange(place.status())) co_return std::nullopt;

@@ -19,7 +19,7 @@ PROPERTIES = code_blocks("migrate-a-cluster.md")[0].replace("node.id=100", "node
 # A guide with one more command fails here, until the test runs that too.
 LINK_BACK, PROMOTE, VERIFY, DELETE = commands_of(GUIDE)
 
-class WayBackTest(TopicsTestCase):
+class FailbackTest(TopicsTestCase):
     def begin(self, command):
         return self.start("-c", shell_line(command, self.places, self.work), command="sh")
 

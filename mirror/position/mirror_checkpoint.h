@@ -26,12 +26,12 @@ struct OffsetPair {
 
 // What --start-at has decided about a copy. The audit excuses the differences that follow from it.
 enum class ChosenPlace : uint8_t {
-  kNone,    // or an earlier release has written the note
+  kNone,    // or an earlier release has written the checkpoint
   kStart,   // where the new copy began
   kResume,  // where it continued after a question, so the copy lacks records or has others
 };
 
-struct PositionNote {
+struct MirrorCheckpoint {
   Uuid source_topic_id, target_topic_id;  // zero: unknown
   OffsetPair next;                        // what is copied next
   LeaderEpoch last_epoch;                 // of the batch before it at the source; -1: unknown
@@ -61,14 +61,15 @@ struct NotedPlace {
   OffsetPair after;
   bool operator==(const NotedPlace&) const = default;
 };
-// REQUIRES: source <= note.next.source.
-NotedPlace TranslateByNote(const PositionNote& note, Offset source);
+// REQUIRES: source <= checkpoint.next.source.
+NotedPlace TranslateByCheckpoint(const MirrorCheckpoint& checkpoint, Offset source);
 
 // Returns the sequence number `count` records after `first`, or before it.
 int32_t SequenceAfter(int32_t first, int64_t count);
 
 // As metadata of a committed offset: brokers take 4096 bytes by default. `older_max`: how many older pairs it gets.
-std::string PrintPositionNote(const PositionNote& note, size_t older_max);
-std::optional<PositionNote> ParsePositionNote(absl::string_view text);  // nullopt: a later release wrote it, or nobody
+std::string PrintMirrorCheckpoint(const MirrorCheckpoint& checkpoint, size_t older_max);
+std::optional<MirrorCheckpoint> ParseMirrorCheckpoint(
+    absl::string_view text);  // nullopt: a later release wrote it, or nobody
 
 }  // namespace slipstream

@@ -16,7 +16,7 @@
 #include "fetcher/client/record_set.h"
 #include "fetcher/follow_notice.h"
 #include "mirror/groups/copied_offsets.h"
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 
 namespace slipstream {
 
@@ -42,19 +42,19 @@ struct AppendedRecords {
   int64_t age_ms = 0, lead_ms = 0;  // how far their timestamps reached into the past and the future, at its start
 };
 
-// What only an append notes. The other target offsets of its RestoreNote count its own records, from 0.
-struct AppendNote {
+// What only an append stores. The other target offsets of its RestoreCheckpoint count its own records, from 0.
+struct AppendCheckpoint {
   std::string life;
   std::string since;  // the restore point at whose log start offsets the records begin
   AppendedRecords records;
   Offset first_batch;               // at the target; -1: none is written yet
-  Offset checkpoint;                // after its last batch there, or where the log ended before its first one
+  Offset counted_to;                // after its last batch there, or where the log ended before its first one
   std::vector<NotedWrite> earlier;  // what finished appends have written there
   RecordSet chosen;                 // the part of its range that it writes
   Offset log_start;                 // of the target, at its start
 };
 
-struct RestoreNote {
+struct RestoreCheckpoint {
   std::string point;  // as in RestoreOrder
   uint32_t words = 0;
   std::string source_topic;
@@ -76,7 +76,7 @@ struct RestoreNote {
   std::map<std::string, std::string> limits = {};
   std::string range_flags = {};                     // as in RestoreOrder; those of an append include --at
   std::optional<OffsetRange> range = std::nullopt;  // at the source; nullopt: all records. An append has one
-  std::optional<AppendNote> append = std::nullopt;
+  std::optional<AppendCheckpoint> append = std::nullopt;
 
   // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;
@@ -89,7 +89,8 @@ struct RestoreNote {
 uint32_t HashOfWords(absl::string_view text);  // the same in every process
 
 // Leaves out the places, and then the groups, if the text would be longer than `bytes_max`.
-std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max);
-std::optional<RestoreNote> ParseRestoreNote(absl::string_view text);  // nullopt: a later release wrote it, or nobody
+std::string PrintRestoreCheckpoint(const RestoreCheckpoint& checkpoint, size_t bytes_max);
+std::optional<RestoreCheckpoint> ParseRestoreCheckpoint(
+    absl::string_view text);  // nullopt: a later release wrote it, or nobody
 
 }  // namespace slipstream

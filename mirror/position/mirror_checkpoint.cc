@@ -1,4 +1,4 @@
-#include "mirror/position/position_note.h"
+#include "mirror/position/mirror_checkpoint.h"
 
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
@@ -14,7 +14,7 @@ namespace slipstream {
 namespace {
 
 constexpr char kFormat[] = "1";
-// The last word of a note. Earlier releases read it as a pair at no distance, and ignore the rest.
+// The last word of a checkpoint. Earlier releases read it as a pair at no distance, and ignore the rest.
 constexpr char kChosenStart[] = "0:0:start", kChosenResume[] = "0:0:resume";
 constexpr size_t kOlderMax = 30;
 constexpr int kNearestDistance = 8;  // pairs nearer than 2^8 offsets count as equally far away
@@ -31,7 +31,7 @@ int32_t SequenceAfter(int32_t first, int64_t count) {
   return static_cast<int32_t>(((first + count) % kSequences + kSequences) % kSequences);
 }
 
-void PositionNote::Advance(OffsetPair to, LeaderEpoch epoch) {
+void MirrorCheckpoint::Advance(OffsetPair to, LeaderEpoch epoch) {
   last_epoch = epoch;
   read_epoch = std::max(read_epoch, epoch);
   if (to == next) return;
@@ -51,7 +51,7 @@ ProducerStamp ProducerForJump(const ProducerStamp& producer, const ProducerStamp
   return {producer.producer_id, static_cast<int16_t>(producer.producer_epoch + 1), 0};
 }
 
-void PositionNote::Jump(OffsetPair to, LeaderEpoch epoch, const ProducerStamp& with, bool breaks_pairs) {
+void MirrorCheckpoint::Jump(OffsetPair to, LeaderEpoch epoch, const ProducerStamp& with, bool breaks_pairs) {
   if (breaks_pairs)
     older.clear();
   else if (to != next)
@@ -65,17 +65,17 @@ void PositionNote::Jump(OffsetPair to, LeaderEpoch epoch, const ProducerStamp& w
 
 // From one pair to the next the target has at most as many records as the source. Elsewhere counting would lead too
 // far.
-void PositionNote::DropUnusable() {
+void MirrorCheckpoint::DropUnusable() {
   std::erase_if(older, [this](const OffsetPair& pair) {
     const int64_t of_source = next.source - pair.source, of_target = next.target - pair.target;
     return of_source < 0 || of_target < 0 || of_target > of_source;
   });
 }
 
-NotedPlace TranslateByNote(const PositionNote& note, Offset source) {
-  OffsetPair later = note.next;
+NotedPlace TranslateByCheckpoint(const MirrorCheckpoint& checkpoint, Offset source) {
+  OffsetPair later = checkpoint.next;
   if (source == later.source) return {later.target, later.target, later, later};
-  for (const OffsetPair& pair : note.older) {
+  for (const OffsetPair& pair : checkpoint.older) {
     if (pair.source <= source)
       return {std::max(pair.target, later.target + -(later.source - source)),
               std::min(later.target, pair.target + (source - pair.source)), pair, later};
@@ -84,48 +84,50 @@ NotedPlace TranslateByNote(const PositionNote& note, Offset source) {
   return {Offset{0}, later.target, std::nullopt, later};
 }
 
-std::string PrintPositionNote(const PositionNote& note, size_t older_max) {
-  std::string text = absl::StrCat(kFormat, " ", note.source_topic_id.ToString(), " ", note.target_topic_id.ToString(),
-                                  " ", note.next.source.value, " ", note.next.target.value, " ", note.last_epoch.value);
-  absl::StrAppend(&text, " ", note.producer.producer_id, " ", note.producer.producer_epoch, " ",
-                  note.producer.base_sequence);
-  if (note.read_epoch > note.last_epoch) absl::StrAppend(&text, " ", note.read_epoch.value);
-  OffsetPair later = note.next;
-  for (size_t i = 0; i < std::min(older_max, note.older.size()); ++i) {
-    const OffsetPair& pair = note.older[i];
+std::string PrintMirrorCheckpoint(const MirrorCheckpoint& checkpoint, size_t older_max) {
+  std::string text =
+      absl::StrCat(kFormat, " ", checkpoint.source_topic_id.ToString(), " ", checkpoint.target_topic_id.ToString(), " ",
+                   checkpoint.next.source.value, " ", checkpoint.next.target.value, " ", checkpoint.last_epoch.value);
+  absl::StrAppend(&text, " ", checkpoint.producer.producer_id, " ", checkpoint.producer.producer_epoch, " ",
+                  checkpoint.producer.base_sequence);
+  if (checkpoint.read_epoch > checkpoint.last_epoch) absl::StrAppend(&text, " ", checkpoint.read_epoch.value);
+  OffsetPair later = checkpoint.next;
+  for (size_t i = 0; i < std::min(older_max, checkpoint.older.size()); ++i) {
+    const OffsetPair& pair = checkpoint.older[i];
     absl::StrAppend(&text, " ", later.source - pair.source, ":", later.target - pair.target);
     later = pair;
   }
-  if (note.chosen != ChosenPlace::kNone)
-    absl::StrAppend(&text, " ", note.chosen == ChosenPlace::kStart ? kChosenStart : kChosenResume);
+  if (checkpoint.chosen != ChosenPlace::kNone)
+    absl::StrAppend(&text, " ", checkpoint.chosen == ChosenPlace::kStart ? kChosenStart : kChosenResume);
   return text;
 }
 
-std::optional<PositionNote> ParsePositionNote(absl::string_view text) {
+std::optional<MirrorCheckpoint> ParseMirrorCheckpoint(absl::string_view text) {
   constexpr size_t kFields = 9;
   const std::vector<absl::string_view> words = absl::StrSplit(text, ' ');
   if (words.size() < kFields || words[0] != kFormat) return std::nullopt;
   const absl::StatusOr<Uuid> source = Uuid::Parse(words[1]), target = Uuid::Parse(words[2]);
-  PositionNote note;
+  MirrorCheckpoint checkpoint;
   int32_t epoch = 0;
-  if (!source.ok() || !target.ok() || !absl::SimpleAtoi(words[3], &note.next.source.value) ||
-      !absl::SimpleAtoi(words[4], &note.next.target.value) || !absl::SimpleAtoi(words[5], &note.last_epoch.value) ||
-      !absl::SimpleAtoi(words[6], &note.producer.producer_id) || !absl::SimpleAtoi(words[7], &epoch) ||
-      !absl::SimpleAtoi(words[8], &note.producer.base_sequence))
+  if (!source.ok() || !target.ok() || !absl::SimpleAtoi(words[3], &checkpoint.next.source.value) ||
+      !absl::SimpleAtoi(words[4], &checkpoint.next.target.value) ||
+      !absl::SimpleAtoi(words[5], &checkpoint.last_epoch.value) ||
+      !absl::SimpleAtoi(words[6], &checkpoint.producer.producer_id) || !absl::SimpleAtoi(words[7], &epoch) ||
+      !absl::SimpleAtoi(words[8], &checkpoint.producer.base_sequence))
     return std::nullopt;
-  note.source_topic_id = *source;
-  note.target_topic_id = *target;
-  note.producer.producer_epoch = static_cast<int16_t>(epoch);
-  note.read_epoch = note.last_epoch;
+  checkpoint.source_topic_id = *source;
+  checkpoint.target_topic_id = *target;
+  checkpoint.producer.producer_epoch = static_cast<int16_t>(epoch);
+  checkpoint.read_epoch = checkpoint.last_epoch;
   size_t pairs = kFields;
   if (words.size() > pairs && !absl::StrContains(words[pairs], ':')) {
-    if (!absl::SimpleAtoi(words[pairs], &note.read_epoch.value)) return std::nullopt;
+    if (!absl::SimpleAtoi(words[pairs], &checkpoint.read_epoch.value)) return std::nullopt;
     ++pairs;
   }
-  OffsetPair later = note.next;
+  OffsetPair later = checkpoint.next;
   for (size_t i = pairs; i < words.size(); ++i) {
     if (words[i] == kChosenStart || words[i] == kChosenResume) {
-      note.chosen = words[i] == kChosenStart ? ChosenPlace::kStart : ChosenPlace::kResume;
+      checkpoint.chosen = words[i] == kChosenStart ? ChosenPlace::kStart : ChosenPlace::kResume;
       continue;
     }
     const std::pair<absl::string_view, absl::string_view> distance = absl::StrSplit(words[i], ':');
@@ -133,9 +135,9 @@ std::optional<PositionNote> ParsePositionNote(absl::string_view text) {
     if (!absl::SimpleAtoi(distance.first, &of_source) || !absl::SimpleAtoi(distance.second, &of_target))
       return std::nullopt;
     later = {later.source + -of_source, later.target + -of_target};
-    note.older.push_back(later);
+    checkpoint.older.push_back(later);
   }
-  return note;
+  return checkpoint;
 }
 
 }  // namespace slipstream
