@@ -41,7 +41,8 @@ class BatchStream {
   virtual bool has_batches() const { return true; }
   // Returns true if it may have records that compaction has removed on the other side.
   virtual bool keeps_compacted_records() const { return false; }
-  // A restore ends the transactions that were open at its moment, so the source has other batches at these offsets.
+  // A restore ends the transactions that were open at its restore point,
+  // so the source has other batches at these offsets.
   enum class Origin { kCopied, kReplacedMarker, kAddedMarker };
   virtual Origin origin() const { return Origin::kCopied; }  // of batch()
 

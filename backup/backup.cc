@@ -8,7 +8,7 @@
 #include "backup/encryption/encrypted_store.h"
 #include "backup/write/backup_audit.h"
 #include "backup/write/lost_ranges.h"
-#include "backup/write/moment_taker.h"
+#include "backup/write/restore_point_taker.h"
 #include "backup/write/scrub.h"
 #include "backup/write/take_over.h"
 #include "log/on_pool.h"
@@ -19,14 +19,14 @@ namespace {
 using Steady = std::chrono::steady_clock;
 
 constexpr size_t kStoreThreads = 8;  // the uploader adds more
-constexpr std::chrono::milliseconds kLookAtMoments{10}, kLookAtTroubles{1000};
+constexpr std::chrono::milliseconds kLookAtRestorePoints{10}, kLookAtTroubles{1000};
 constexpr std::chrono::seconds kQuietTrouble{5};  // elections take less, and are not worth a line
 // A container has ten seconds to end.
-constexpr std::chrono::seconds kTimeForLastMoment{3}, kTimeToStop{8};
+constexpr std::chrono::seconds kTimeForLastRestorePoint{3}, kTimeToStop{8};
 constexpr std::chrono::milliseconds kFirstPruneMax = std::chrono::minutes(10), kBetweenPrunes = std::chrono::hours(6);
 constexpr int kIntervalsBeforeFirstPrune = 10;
-// Retention at the source may overtake the first copy. The next moment then begins later, and is whole.
-constexpr int64_t kTriesForWholeMoment = 3;
+// Retention at the source may overtake the first copy. The next restore point then begins later, and is whole.
+constexpr int64_t kTriesForWholeRestorePoint = 3;
 constexpr int kFinalAuditsMax = 3;
 constexpr int kSharesPerScrubMin = 4;
 
@@ -45,7 +45,7 @@ struct Backup::Parts {
         copier(spool, backup.reporter_, backup.store_),
         source(backup.source_tasks_, backup.config_, backup.source_, catalog.head(),
                {spool, copier, backup.reporter_, backup.store_, backup.pool_.get()}),
-        moments(backup.source_tasks_, backup.config_, source, {spool, copier, backup.reporter_}, catalog),
+        restore_points(backup.source_tasks_, backup.config_, source, {spool, copier, backup.reporter_}, catalog),
         audit(backup.audit_tasks_, backup.config_, backup.source_, source,
               {backup.store_, backup.pool_.get(), uploader}, backup.notice_),
         scrub(backup.config_, catalog.head().scrub) {}
@@ -55,7 +55,7 @@ struct Backup::Parts {
   Spool spool;
   PartitionCopier copier;
   SourceTopics source;
-  MomentTaker moments;
+  RestorePointTaker restore_points;
   BackupAudit audit;
   Scrub scrub;
 };
@@ -99,14 +99,14 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   }
   TaskGroup store_tasks(io_);
   store_tasks.Spawn(parts_->uploader.Run());
-  const bool is_new = partitions().empty() && !parts_->uploader.newest_moment();
+  const bool is_new = partitions().empty() && !parts_->uploader.newest_restore_point();
   if (until_caught_up && !is_new) co_await Heal(/*reads_records=*/true);
   store_tasks.Spawn(PruneRegularly());
   const auto audit = [this] { return parts_->audit.AuditRunning([this] { return Heal(/*reads_records=*/false); }); };
   if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_)));
   source_tasks_.Spawn(parts_->source.Run());
   source_tasks_.Spawn(NameShareGroups());
-  source_tasks_.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
+  source_tasks_.Spawn(parts_->restore_points.Run([this] { watch_sleep_.Interrupt(); }));
   result = co_await Watch();
 
   if (!parts_->uploader.failure().ok()) abort_ = true;
@@ -139,7 +139,7 @@ void Backup::Stop() {
   parts_->scrub.Stop();
   abort_timer_.expires_after(kTimeToStop);
   abort_timer_.async_wait([this](const boost::system::error_code& error) { abort_ = abort_ || !error; });
-  parts_->moments.TakeSoon();
+  parts_->restore_points.TakeSoon();
   watch_sleep_.Interrupt();
 }
 
@@ -181,25 +181,25 @@ asio::awaitable<void> Backup::NameShareGroups() {
 
 // Returns the result of the run once it is to end. Run adds a failure of the uploader.
 asio::awaitable<absl::Status> Backup::Watch() {
-  MomentTaker& moments = parts_->moments;
+  RestorePointTaker& restore_points = parts_->restore_points;
   Steady::time_point report_at = Steady::now();
   while (parts_->uploader.failure().ok()) {
-    // More may be lost. No further moment is sealed, and the run is not caught up, until that is known.
+    // More may be lost. No further restore point is sealed, and the run is not caught up, until that is known.
     if (const absl::Status lost = parts_->uploader.TakeLostEntry(); !lost.ok()) {
       ReportLostEntry(lost);
-      moments_before_loss_ = moments.sealed();
+      restore_points_before_loss_ = restore_points.sealed();
       co_await Heal(/*reads_records=*/false);
     }
-    moments.SealComplete(parts_->uploader.moments_stored());
+    restore_points.SealComplete(parts_->uploader.restore_points_stored());
     if (Steady::now() >= report_at) {
       ReportTroubles();
       report_at = Steady::now() + kLookAtTroubles;
     }
-    if (stopped_at_ && (!moments.is_busy() || Steady::now() - *stopped_at_ >= kTimeForLastMoment)) break;
+    if (stopped_at_ && (!restore_points.is_busy() || Steady::now() - *stopped_at_ >= kTimeForLastRestorePoint)) break;
     std::optional<absl::Status> outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt;
     if (outcome && outcome->ok() && has_named_share_groups_) outcome = co_await Prove();
     if (outcome && has_named_share_groups_) co_return *outcome;
-    co_await watch_sleep_.For(moments.awaits_records() || stopped_at_ ? kLookAtMoments : kLookAtTroubles);
+    co_await watch_sleep_.For(restore_points.awaits_records() || stopped_at_ ? kLookAtRestorePoints : kLookAtTroubles);
   }
   co_return absl::OkStatus();
 }
@@ -224,49 +224,52 @@ bool Backup::ReportTroubledPartitions() {
 
 void Backup::ReportTroubles() {
   const bool any_has_trouble = ReportTroubledPartitions();
-  const MomentTaker& moments = parts_->moments;
-  const bool is_failing = moments.failing_for().count() > 0;
+  const RestorePointTaker& restore_points = parts_->restore_points;
+  const bool is_failing = restore_points.failing_for().count() > 0;
   partitions_explain_ = is_failing && (partitions_explain_ || any_has_trouble);
-  if (moments.failing_for() >= kQuietTrouble && !partitions_explain_ && !std::exchange(moments_are_reported_, true))
-    notice_({.kind = NoticeKind::kLeader,
-             .severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat("no whole moment to restore: ", moments.last_failure().message(), "; trying again")});
-  if (!is_failing && std::exchange(moments_are_reported_, false))
-    notice_({.kind = NoticeKind::kLeader, .text = "the backup gets whole moments again", .ends_trouble = true});
+  if (restore_points.failing_for() >= kQuietTrouble && !partitions_explain_ &&
+      !std::exchange(restore_points_are_reported_, true))
+    notice_(
+        {.kind = NoticeKind::kLeader,
+         .severity = NoticeSeverity::kWarning,
+         .text = absl::StrCat("no whole restore point: ", restore_points.last_failure().message(), "; trying again")});
+  if (!is_failing && std::exchange(restore_points_are_reported_, false))
+    notice_({.kind = NoticeKind::kLeader, .text = "the backup gets whole restore points again", .ends_trouble = true});
 }
 
 // Returns nullopt while a run with `until_caught_up` goes on. OK: the audit is due.
 std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
-  MomentTaker& moments = parts_->moments;
-  const int64_t stored = parts_->uploader.moments_stored();
-  const int64_t passed = std::max(moments_before_loss_, moments.sealed_to_last_marks());
-  const MomentSummary* const newest = stored > passed ? &parts_->uploader.newest_moment()->summary : nullptr;
+  RestorePointTaker& restore_points = parts_->restore_points;
+  const int64_t stored = parts_->uploader.restore_points_stored();
+  const int64_t passed = std::max(restore_points_before_loss_, restore_points.sealed_to_last_marks());
+  const RestorePointSummary* const newest =
+      stored > passed ? &parts_->uploader.newest_restore_point()->summary : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
     const bool has_gap = !config_.accepts_gaps && (!parts_->source.loss().ok() || parts_->copier.totals().gaps > 0);
-    caught_up_ = has_gap || !recheck_.ok();  // these errors say that the newest moment is whole
+    caught_up_ = has_gap || !recheck_.ok();  // these errors say that the newest restore point is whole
     if (has_gap && !parts_->source.loss().ok()) return parts_->source.loss();
     if (!has_gap)
       return Annotate(recheck_, absl::StrCat("the backup has caught up, but ",
                                              config_.rechecks ? "--recheck" : "--scrub", " failed"));
     return absl::OutOfRangeError(
-        "the source deleted records before they were copied; the newest moment is whole. Back up more often, or keep "
-        "records longer at the source");
+        "the source deleted records before they were copied; the newest restore point is whole. Back up more often, or "
+        "keep records longer at the source");
   }
-  if (newest != nullptr && stored - passed >= kTriesForWholeMoment)
-    return absl::UnavailableError(newest->groups_are_old
-                                      ? "the newest moment lacks the offsets of groups"
-                                      : absl::StrCat("the newest moment lacks records of ", newest->partitions_lacking,
-                                                     " partitions; the others are backed up"));
-  if (moments.awaits_records() || moments.sealed() > stored) return std::nullopt;
-  if (moments.has_nothing())
+  if (newest != nullptr && stored - passed >= kTriesForWholeRestorePoint)
+    return absl::UnavailableError(newest->groups_are_old ? "the newest restore point lacks the offsets of groups"
+                                                         : absl::StrCat("the newest restore point lacks records of ",
+                                                                        newest->partitions_lacking,
+                                                                        " partitions; the others are backed up"));
+  if (restore_points.awaits_records() || restore_points.sealed() > stored) return std::nullopt;
+  if (restore_points.has_nothing())
     return WithTrouble(absl::NotFoundError("nothing to back up: the source lists no topic that matches any more"),
                        TroubleKind::kNoTopics);
-  if (moments.failing_for() >= 2 * kPatienceWithPartition) return moments.last_failure();
-  if (!moments.is_busy()) moments.TakeSoon();
+  if (restore_points.failing_for() >= 2 * kPatienceWithPartition) return restore_points.last_failure();
+  if (!restore_points.is_busy()) restore_points.TakeSoon();
   return std::nullopt;
 }
 
-// Returns nullopt if the run goes on, since another moment may help, or if it was stopped.
+// Returns nullopt if the run goes on, since another restore point may help, or if it was stopped.
 asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
   if (stopped_at_) co_return std::nullopt;
   const AuditReport report = co_await parts_->audit.AuditAtEnd();
@@ -275,9 +278,9 @@ asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
     return item.cause == Cause::kSourceUnknown || item.cause == Cause::kNothingSelected;
   });
   if (may_heal && ++failed_audits_ < kFinalAuditsMax) {
-    moments_before_loss_ = parts_->moments.sealed();
+    restore_points_before_loss_ = parts_->restore_points.sealed();
     if (!report.is_only_behind()) co_await Heal(/*reads_records=*/false);
-    parts_->moments.TakeSoon();
+    parts_->restore_points.TakeSoon();
     co_return std::nullopt;
   }
   for (std::string& warning : report.Warnings())
@@ -286,7 +289,7 @@ asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
   if (!config_.accepts_gaps) result.Update(parts_->audit.CheckLossesAreHealed());
   const absl::Status damage =
       config_.accepts_gaps ? absl::OkStatus() : parts_->scrub.CheckNothingIsNew(store_.location());
-  result.Update(Annotate(damage, "the newest moment is whole, but this run has found new damage"));
+  result.Update(Annotate(damage, "the newest restore point is whole, but this run has found new damage"));
   caught_up_ = result.ok();
   co_return result;
 }
@@ -295,7 +298,7 @@ void Backup::ReportLostEntry(const absl::Status& why) {
   ++lost_ranges_;
   Notice({.kind = NoticeKind::kTruncation,
           .severity = NoticeSeverity::kError,
-          .text = absl::StrCat("the catalog has lost an entry, so recent moments may need --accept-gaps: ",
+          .text = absl::StrCat("the catalog has lost an entry, so recent restore points may need --accept-gaps: ",
                                why.message())});
 }
 
@@ -332,7 +335,7 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   if (!added.empty())
     Notice({.kind = NoticeKind::kTruncation,
             .severity = NoticeSeverity::kError,
-            .text = std::string(DamageAsError(store_.location(), added, damage->moments.size()).message())});
+            .text = std::string(DamageAsError(store_.location(), added, damage->restore_points.size()).message())});
   lost_ranges_ += std::max(lost.size(), added.size());
   for (const LostRange& each : lost) {
     const auto entry = partitions().find(each.partition);
@@ -341,7 +344,7 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
     parts_->copier.CopyLostAgain(partition, each.offsets, each.why);
     if (partition.cursor.is_fetched()) RecordIntake::Seek(partition);
   }
-  if (!lost.empty()) parts_->moments.TakeSoon();
+  if (!lost.empty()) parts_->restore_points.TakeSoon();
 }
 
 asio::awaitable<void> Backup::PruneRegularly() {
@@ -365,32 +368,32 @@ asio::awaitable<void> Backup::Prune() {
   };
   const absl::Status pruned = co_await OnPool(pool_.get(), prune);
   if (result) {
-    moments_held_ = result->is_held ? result->marked.moments : 0;
+    restore_points_held_ = result->is_held ? result->marked.restore_points : 0;
     on_prune_(*result);
   }
   if (absl::IsCancelled(pruned) || std::exchange(prune_is_reported_, !pruned.ok()) || pruned.ok()) co_return;
   const char* const remedy =
       absl::IsUnauthenticated(pruned) ? "; `slipstream backup prune` may do that with other keys" : "";
   notice_({.severity = NoticeSeverity::kWarning,
-           .text = absl::StrCat("old moments are not deleted: ", pruned.message(), remedy)});
+           .text = absl::StrCat("old restore points are not deleted: ", pruned.message(), remedy)});
 }
 
 // A `backup prune` elsewhere has no metrics, so the alert about its marks comes from here.
 asio::awaitable<void> Backup::WatchOtherPrunes() {
   size_t held = 0;
   const std::function<absl::Status()> count = [&]() -> absl::Status {
-    SLIP_ASSIGN_OR_RETURN(held, CountHeldMoments(store_));
+    SLIP_ASSIGN_OR_RETURN(held, CountHeldRestorePoints(store_));
     return absl::OkStatus();
   };
   const absl::Status counted = co_await OnPool(pool_.get(), count);
-  if (counted.ok()) moments_held_ = held;
+  if (counted.ok()) restore_points_held_ = held;
 }
 
 bool Backup::has_topics() const { return parts_ != nullptr && parts_->source.has_own_topics(); }
 
 BackupTotals Backup::Totals() const {
   if (parts_ == nullptr) return {};
-  const std::optional<Moment>& newest = parts_->uploader.newest_moment();
+  const std::optional<RestorePoint>& newest = parts_->uploader.newest_restore_point();
   size_t count = 0;
   for (const auto& [name, topic] : parts_->source.topics())
     count += IsInternalTopic(name) ? 0 : static_cast<size_t>(topic.partitions);
@@ -402,9 +405,9 @@ BackupTotals Backup::Totals() const {
           .newest = newest ? std::optional(newest->summary) : std::nullopt,
           .lost_ranges = lost_ranges_,
           .damaged_objects = parts_->scrub.note().damaged.size(),
-          .moments_damaged = parts_->scrub.spoiled_moments(),
+          .restore_points_damaged = parts_->scrub.spoiled_restore_points(),
           .scrubbed_bytes = parts_->scrub.read_bytes(),
-          .moments_held = moments_held_};
+          .restore_points_held = restore_points_held_};
 }
 
 const SourcePartitions& Backup::partitions() const {

@@ -1,4 +1,4 @@
-// One run of a backup: copies a cluster's topics into an object store, and notes a moment to restore at each interval.
+// One run of a backup: copies a cluster's topics into an object store, and stores a restore point at each interval.
 #pragma once
 
 #include <absl/status/status.h>
@@ -21,11 +21,11 @@ struct BackupTotals {
   uint64_t spool_bytes = 0;
   size_t partitions = 0;  // without Kafka's internal topics
   std::chrono::nanoseconds store_stalled_for{0};
-  std::optional<MomentSummary> newest;              // in the store
-  uint64_t lost_ranges = 0;                         // that this run has found missing or damaged in the store
-  size_t damaged_objects = 0, moments_damaged = 0;  // that are kept, as the last search has found them
+  std::optional<RestorePointSummary> newest;               // in the store
+  uint64_t lost_ranges = 0;                                // that this run has found missing or damaged in the store
+  size_t damaged_objects = 0, restore_points_damaged = 0;  // that are kept, as the last search has found them
   uint64_t scrubbed_bytes = 0;
-  size_t moments_held = 0;  // marked for deletion, if they are more than half; else 0
+  size_t restore_points_held = 0;  // marked for deletion, if they are more than half; else 0
 };
 
 // Used on the thread of `io`.
@@ -38,14 +38,14 @@ class Backup {
          NoticeReporter::Sink notice, PruneSink on_prune);
   ~Backup();
 
-  // Runs until Stop. `until_caught_up`: until a moment of this run is stored, and audited. Errors:
+  // Runs until Stop. `until_caught_up`: until a restore point of this run is stored, and audited. Errors:
   //   kNotFound    `until_caught_up`, and no topic matches
   //   kOutOfRange  `until_caught_up`, and the source deleted records before they were copied
   //   kAborted     another backup writes to the same place
   //   kDataLoss    `until_caught_up`, and this run is the first to find some damage in the store
   //   others       of the source at the start; of the store; with `until_caught_up` of a partition, or the audit
   asio::awaitable<absl::Status> Run(bool until_caught_up);
-  // Takes a last moment and stores what is fetched, within eight seconds.
+  // Takes a last restore point and stores what is fetched, within eight seconds.
   void Stop();
 
   bool started() const { return parts_ != nullptr; }
@@ -92,13 +92,13 @@ class Backup {
   bool until_caught_up_ = false, caught_up_ = false;
   std::optional<std::chrono::steady_clock::time_point> stopped_at_;
   bool has_named_share_groups_ = false;
-  size_t moments_held_ = 0;
+  size_t restore_points_held_ = 0;
   int failed_audits_ = 0;
   uint64_t lost_ranges_ = 0;
-  absl::Status recheck_;                                           // why it has not read the objects that were due
-  int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost
-  bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
-  bool partitions_explain_ = false;                                // why moments fail: they have their own lines
+  absl::Status recheck_;                    // why it has not read the objects that were due
+  int64_t restore_points_before_loss_ = 0;  // of this run: they may need lost objects
+  bool restore_points_are_reported_ = false, prune_is_reported_ = false;  // as failing
+  bool partitions_explain_ = false;  // why restore points fail: they have their own lines
 };
 
 }  // namespace slipstream

@@ -20,8 +20,8 @@ struct BackupConfig {
   ClientConfig client;
   TopicPatterns topics = *TopicPatterns::Parse({".*"}), exclude;
   std::vector<std::string> groups = {".*"};    // as TopicPatterns::Parse takes them
-  std::chrono::milliseconds interval{60'000};  // between two moments that can be restored
-  std::chrono::milliseconds keep{-1};          // how long a moment can be restored; -1: for ever
+  std::chrono::milliseconds interval{60'000};  // between two restore points
+  std::chrono::milliseconds keep{-1};          // how long a restore point is kept; -1: for ever
   int64_t spool_bytes = 96 << 20;              // memory for records that the store does not have yet
   int64_t bytes_per_second = kUnlimitedRate;
   int32_t threads = kThreadsAsNeeded;   // that fetch

@@ -129,20 +129,20 @@ absl::Status Catalog::Replay(int64_t last, CatalogHead& head,
       numbers.push_back(number);
     }
   }
-  bool is_moment_in_doubt = false;
+  bool is_restore_point_in_doubt = false;
   const auto apply = [&](absl::StatusOr<CatalogEntry>& entry) {
     if (!entry.ok() && !IsLost(entry.status())) return entry.status();
     head.damage.Update(entry.status());
     if (!entry.ok()) return absl::OkStatus();
-    is_moment_in_doubt |= !head.damage.ok() && entry->moment;
-    if (is_moment_in_doubt)
-      for (MomentSummary& summary : entry->moments) DoubtMoment(summary);
+    is_restore_point_in_doubt |= !head.damage.ok() && entry->restore_point;
+    if (is_restore_point_in_doubt)
+      for (RestorePointSummary& summary : entry->restore_points) DoubtRestorePoint(summary);
     head.Apply(*entry);
     on_applied(*entry);
     return absl::OkStatus();
   };
   SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, numbers, apply, EntryDetail::kAll));
-  if (is_moment_in_doubt) DoubtMoment(*head.moment);
+  if (is_restore_point_in_doubt) DoubtRestorePoint(*head.restore_point);
   head.header.number = last;
   return absl::OkStatus();
 }
@@ -215,7 +215,7 @@ absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, Ca
     // Two states overlap if a writer began while the one before was still storing its state.
     const auto is_seen = [&](const auto& added) { return added.entry <= seen; };
     std::erase_if(entry.objects, is_seen);
-    std::erase_if(entry.moments, is_seen);
+    std::erase_if(entry.restore_points, is_seen);
     std::erase_if(entry.events, is_seen);
     visit(entry, part);
     seen = entry.header.number;
@@ -242,10 +242,11 @@ absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, Ca
   return take_sum(recent, CatalogPart::kRecent);
 }
 
-absl::Status Catalog::ForEachMoment(int64_t after, int64_t last, absl::FunctionRef<void(const Moment&)> visit) const {
+absl::Status Catalog::ForEachRestorePoint(int64_t after, int64_t last,
+                                          absl::FunctionRef<void(const RestorePoint&)> visit) const {
   SLIP_ASSIGN_OR_RETURN(CatalogHead head, HeadAt(after));
   return Replay(last, head, [&](const CatalogEntry& entry) {
-    if (entry.moment) visit(*head.moment);
+    if (entry.restore_point) visit(*head.restore_point);
   });
 }
 
@@ -294,7 +295,7 @@ void Catalog::AddToRecent(const CatalogEntry& entry) {
   recent_.header = entry.header;
   if (recent_since_ < Timestamp{0}) recent_since_ = entry.header.time;
   recent_.objects.insert(recent_.objects.end(), entry.objects.begin(), entry.objects.end());
-  recent_.moments.insert(recent_.moments.end(), entry.moments.begin(), entry.moments.end());
+  recent_.restore_points.insert(recent_.restore_points.end(), entry.restore_points.begin(), entry.restore_points.end());
   recent_.events.insert(recent_.events.end(), entry.events.begin(), entry.events.end());
 }
 
@@ -303,7 +304,7 @@ bool Catalog::StateIsDue() const {
   size_t ranges = 0;
   for (const DataObject& object : recent_.objects) ranges += object.ranges.size();
   const bool is_old = last.time.value - recent_since_.value >= kIntervalsPerState * last.writer.interval_ms;
-  return wants_state_ || last.ends_run || (is_old && !recent_.moments.empty()) || ranges >= kRangesPerStateMax ||
+  return wants_state_ || last.ends_run || (is_old && !recent_.restore_points.empty()) || ranges >= kRangesPerStateMax ||
          last.number - recent_.first + 1 >= kEntriesPerStateMax;
 }
 

@@ -42,22 +42,24 @@ class Catalog {
   const CatalogHead& head() const { return head_; }
   // Not OK: an entry is missing or damaged. head() then has the changes of the others.
   const absl::Status& damage() const { return head_.damage; }
-  // A prune has deleted the moments before that of this state, or has begun to. 0: none has.
+  // A prune has deleted the restore points before that of this state, or has begun to. 0: none has.
   int64_t oldest_state() const { return oldest_state_; }
-  // The later states that prunes have chosen to be the oldest one, rising. The moments before them are still whole.
+  // The later states that prunes have chosen to be the oldest one, rising.
+  // The restore points before them are still whole.
   const std::vector<int64_t>& horizons() const { return horizons_; }
   const std::vector<int64_t>& states() const { return states_; }
   // Returns the newest state that is known to have been stored, even if the store has lost it. 0: there is none.
   int64_t LastKnownState() const;
 
   absl::StatusOr<CatalogHead> HeadAt(int64_t number) const;
-  // Calls `visit` with states and entries in their order, so that it sees each object, moment and event once. Skips
-  // what is pruned or lost: an entry's `first` is then more than one above the number before.
+  // Calls `visit` with states and entries in their order, so that it sees each object, restore point and event once.
+  // Skips what is pruned or lost: an entry's `first` is then more than one above the number before.
   absl::Status ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit,
                            EntryDetail detail = EntryDetail::kAdditions) const;
   absl::Status ForEachObject(absl::FunctionRef<void(const DataObject&)> visit) const;
-  // Calls `visit` with the moments of the entries after `after`, up to `last`.
-  absl::Status ForEachMoment(int64_t after, int64_t last, absl::FunctionRef<void(const Moment&)> visit) const;
+  // Calls `visit` with the restore points of the entries after `after`, up to `last`.
+  absl::Status ForEachRestorePoint(int64_t after, int64_t last,
+                                   absl::FunctionRef<void(const RestorePoint&)> visit) const;
   // Reads these entries or states, and returns those that are missing or damaged.
   absl::StatusOr<std::vector<int64_t>> FindLost(const char* folder, const std::vector<int64_t>& numbers) const;
   // Looks for damage that the states hide: lists the entries from oldest_state() on, and reads the newest 2,000. That

@@ -20,7 +20,8 @@ struct adl_serializer<std::optional<slipstream::PartitionTail>> : null_or_value<
 template <>
 struct adl_serializer<std::optional<slipstream::PartitionMark>> : null_or_value<slipstream::PartitionMark> {};
 template <>
-struct adl_serializer<std::optional<slipstream::MomentSummary>> : null_or_value<slipstream::MomentSummary> {};
+struct adl_serializer<std::optional<slipstream::RestorePointSummary>> : null_or_value<slipstream::RestorePointSummary> {
+};
 template <>
 struct adl_serializer<std::optional<slipstream::DescribedTopic>> : null_or_value<slipstream::DescribedTopic> {};
 template <>
@@ -46,8 +47,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Ancestor, branch, end)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Lineage, branch, ancestors)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionMark, lineage, start, end, earlier_end, gaps, end_is_unknown,
                                    may_be_compacted)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MomentSummary, time, entry, partitions, partitions_lacking, last_branch, groups,
-                                   groups_are_old)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RestorePointSummary, time, entry, partitions, partitions_lacking, last_branch,
+                                   groups, groups_are_old)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DataObject, name, size, entry, ranges)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DamagedObject, is_missing, ranges)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ScrubNote, read_to, damaged)
@@ -93,7 +94,23 @@ inline void from_json(const nlohmann::json& json, PartitionTail& tail) {
 }
 
 // Without tails and marks, which are written and read partition by partition.
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CatalogEntry, header, first, objects, moments, events, moment, topics, groups)
+template <class Entry, class Visit>
+void ForEachFieldOfEntry(Entry& entry, Visit visit) {
+  visit("header", entry.header);
+  visit("first", entry.first);
+  visit("objects", entry.objects);
+  visit("moments", entry.restore_points);
+  visit("events", entry.events);
+  visit("moment", entry.restore_point);
+  visit("topics", entry.topics);
+  visit("groups", entry.groups);
+}
+inline void to_json(nlohmann::json& json, const CatalogEntry& entry) {
+  ForEachFieldOfEntry(entry, [&json](const char* name, const auto& value) { json[name] = value; });
+}
+inline void from_json(const nlohmann::json& json, CatalogEntry& entry) {
+  ForEachFieldOfEntry(entry, [&json](const char* name, auto& value) { json.at(name).get_to(value); });
+}
 
 namespace {
 
@@ -195,18 +212,18 @@ void CatalogHead::Apply(const CatalogEntry& entry) {
   header = entry.header;
   ApplyChanges(entry.tails, tails);
   if (entry.scrub) scrub = *entry.scrub;
-  if (!entry.moment) return;
-  if (!moment) moment = Moment{};
-  moment->summary = *entry.moment;
-  ApplyChanges(entry.topics, moment->source.topics);
-  ApplyChanges(entry.groups, moment->source.groups);
-  ApplyChanges(entry.marks, moment->marks);
+  if (!entry.restore_point) return;
+  if (!restore_point) restore_point = RestorePoint{};
+  restore_point->summary = *entry.restore_point;
+  ApplyChanges(entry.topics, restore_point->source.topics);
+  ApplyChanges(entry.groups, restore_point->source.groups);
+  ApplyChanges(entry.marks, restore_point->marks);
 }
 
-void CatalogHead::AddChanges(const Moment& next, CatalogEntry& entry) const {
-  const Moment none;
-  const Moment& before = moment ? *moment : none;
-  entry.moment = next.summary;
+void CatalogHead::AddChanges(const RestorePoint& next, CatalogEntry& entry) const {
+  const RestorePoint none;
+  const RestorePoint& before = restore_point ? *restore_point : none;
+  entry.restore_point = next.summary;
   entry.topics = ChangesBetween(before.source.topics, next.source.topics);
   entry.groups = ChangesBetween(before.source.groups, next.source.groups);
   entry.marks = ChangesBetween(before.marks, next.marks);
@@ -216,7 +233,7 @@ void CatalogHead::AddAll(CatalogEntry& state) const {
   state.header = header;
   state.tails = {tails.begin(), tails.end()};
   if (scrub != ScrubNote()) state.scrub = scrub;
-  if (moment) CatalogHead{}.AddChanges(*moment, state);
+  if (restore_point) CatalogHead{}.AddChanges(*restore_point, state);
 }
 
 std::string EncodeEntry(const CatalogEntry& entry) {

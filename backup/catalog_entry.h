@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/moment.h"
+#include "backup/restore_point.h"
 #include "log/leader_epoch_cache.h"
 
 namespace slipstream {
@@ -43,7 +43,7 @@ struct PartitionTail {
   std::vector<EpochStart> epochs = {};
   int64_t bytes = 0;              // stored since the partition was last copied from its start
   int64_t first_copy_bytes = -1;  // how many of them that copy took; -1: it is still running
-  Timestamp complete_at;          // about when a moment last had it whole; before the first one, when the copy began
+  Timestamp complete_at;          // about when a restore point last had it whole; at first, when the copy began
   Timestamp begun_at = {};        // when the copy of a compacted partition began; -1: not known
   bool operator==(const PartitionTail&) const = default;
 };
@@ -65,7 +65,7 @@ struct BackupEvent {
   std::string text;
 };
 
-// An object of a kept moment that the store has lost or changed.
+// An object of a kept restore point that the store has lost or changed.
 struct DamagedObject {
   bool is_missing = false;
   std::vector<uint64_t> ranges = {};  // of a data object that has changed: the positions of its lost ranges, rising
@@ -100,10 +100,10 @@ struct CatalogEntry {
   EntryHeader header;
   int64_t first = 0;
   std::vector<DataObject> objects;
-  std::vector<MomentSummary> moments;
+  std::vector<RestorePointSummary> restore_points;
   std::vector<BackupEvent> events;
   Changes<TopicPartition, PartitionTail> tails;
-  std::optional<MomentSummary> moment;  // the one that the following changes lead to
+  std::optional<RestorePointSummary> restore_point;  // the one that the following changes lead to
   Changes<std::string, DescribedTopic> topics;
   Changes<std::string, GroupPositions> groups;
   Changes<TopicPartition, PartitionMark> marks;
@@ -114,13 +114,13 @@ struct CatalogEntry {
 struct CatalogHead {
   EntryHeader header;
   std::map<TopicPartition, PartitionTail> tails;
-  std::optional<Moment> moment;  // the newest
-  absl::Status damage;           // not OK: it lacks the changes of this entry, and perhaps of later ones
+  std::optional<RestorePoint> restore_point;  // the newest
+  absl::Status damage;                        // not OK: it lacks the changes of this entry, and perhaps of later ones
   ScrubNote scrub;
 
   void Apply(const CatalogEntry& entry);
-  // Adds to `entry` what turns this head's moment into `next`.
-  void AddChanges(const Moment& next, CatalogEntry& entry) const;
+  // Adds to `entry` what turns this head's restore point into `next`.
+  void AddChanges(const RestorePoint& next, CatalogEntry& entry) const;
   // Adds to `state` what turns an empty head into this one.
   void AddAll(CatalogEntry& state) const;
 };

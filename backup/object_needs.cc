@@ -13,9 +13,9 @@ namespace slipstream {
 namespace {
 
 // If a lost state had named a needed object, the object would look like one that no entry has ever named.
-absl::Status CheckThatCatalogHas(const Catalog& catalog, const Moment& moment) {
+absl::Status CheckThatCatalogHas(const Catalog& catalog, const RestorePoint& restore_point) {
   SLIP_ASSIGN_OR_RETURN(const RestorePlan plan,
-                        PlanRestore(catalog, moment, AnyPartition, [](const DataObject&) { return false; }));
+                        PlanRestore(catalog, restore_point, AnyPartition, [](const DataObject&) { return false; }));
   for (const auto& [name, partition] : plan.partitions)
     if (partition.lacks_ranges)
       return absl::DataLossError(
@@ -32,22 +32,22 @@ absl::Status StateIsLost(const Catalog& catalog, int64_t entry) {
 
 absl::StatusOr<ObjectNeeds> FindNeeds(const Catalog& catalog, int64_t horizon) {
   SLIP_RETURN_IF_ERROR(catalog.damage());
-  std::optional<Moment> oldest;
+  std::optional<RestorePoint> oldest;
   if (horizon > 0) {
     SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(horizon));
     SLIP_RETURN_IF_ERROR(head.damage);
-    oldest = std::move(head.moment);
+    oldest = std::move(head.restore_point);
   }
   if (oldest) SLIP_RETURN_IF_ERROR(CheckThatCatalogHas(catalog, *oldest));
-  const auto is_in = [](const std::optional<Moment>& moment, const StoredRange& range) {
-    const auto mark = moment->marks.find(range.partition);
-    return mark != moment->marks.end() && BelongsToMark(range, mark->second);
+  const auto is_in = [](const std::optional<RestorePoint>& restore_point, const StoredRange& range) {
+    const auto mark = restore_point->marks.find(range.partition);
+    return mark != restore_point->marks.end() && BelongsToMark(range, mark->second);
   };
-  // Later moments begin no earlier in a partition, and their branches are new or descend from those of `oldest`. So
-  // the newest moment adds nothing, unless that rule has a flaw.
+  // Later restore points begin no earlier in a partition, and their branches are new or descend from those of `oldest`.
+  // So the newest restore point adds nothing, unless that rule has a flaw.
   const auto is_needed = [&](const StoredRange& range) {
     return !oldest || range.branch > oldest->summary.last_branch || is_in(oldest, range) ||
-           is_in(catalog.head().moment, range);
+           is_in(catalog.head().restore_point, range);
   };
   ObjectNeeds needs;
   absl::Status hole;

@@ -54,7 +54,7 @@ absl::StatusOr<Horizon> ReadHorizon(ObjectStore& store, int64_t state) {
 absl::StatusOr<PruneFacts> ReadPruneFacts(const Catalog& catalog) {
   SLIP_RETURN_IF_ERROR(catalog.damage());
   SLIP_ASSIGN_OR_RETURN(BackupHistory history, ReadHistory(catalog));
-  PruneFacts facts{.moments = std::move(history.moments),
+  PruneFacts facts{.restore_points = std::move(history.restore_points),
                    .states = catalog.states(),
                    .oldest_state = catalog.oldest_state(),
                    .newest_entry = catalog.head().header.number,
@@ -66,7 +66,7 @@ absl::StatusOr<PruneFacts> ReadPruneFacts(const Catalog& catalog) {
   return facts;
 }
 
-// What can be deleted together with the moments before that of one state.
+// What can be deleted together with the restore points before that of one state.
 struct Garbage {
   std::vector<StoredObject> objects;
   std::vector<int64_t> states;
@@ -110,9 +110,9 @@ absl::Status DeleteAll(ObjectStore& store, const std::vector<std::string>& names
   return first_error;
 }
 
-// Takes the moments before that of `state` off the list, before the first of their objects goes.
+// Takes the restore points before that of `state` off the list, before the first of their objects goes.
 absl::Status BeginDeletion(ObjectStore& store, int64_t state, Timestamp now) {
-  // There is no entry 0. With keys that may not delete this fails, and the moments stay listed.
+  // There is no entry 0. With keys that may not delete this fails, and the restore points stay listed.
   SLIP_RETURN_IF_ERROR(store.Delete(NumberedName(kLogFolder, 0)));
   return CreateNote(store, NumberedName(kPrunedFolder, state), {{"time", now}});
 }
@@ -142,13 +142,14 @@ absl::Status WriteHorizons(ObjectStore& store, const PrunePlan& plan) {
                      {"held", plan.added->is_held ? 1 : 0}});
 }
 
-// Describes these moments, and the objects that `garbage` has and `before` has not.
-PrunedPart DescribePart(std::span<const MomentSummary> moments, const Garbage& garbage, const Garbage& before) {
+// Describes these restore points, and the objects that `garbage` has and `before` has not.
+PrunedPart DescribePart(std::span<const RestorePointSummary> restore_points, const Garbage& garbage,
+                        const Garbage& before) {
   PrunedPart part;
-  part.moments = moments.size();
-  if (!moments.empty()) {
-    part.first = moments.front().time;
-    part.last = moments.back().time;
+  part.restore_points = restore_points.size();
+  if (!restore_points.empty()) {
+    part.first = restore_points.front().time;
+    part.last = restore_points.back().time;
   }
   absl::flat_hash_set<absl::string_view> counted;
   for (const StoredObject& object : before.objects) counted.insert(object.name);
@@ -169,7 +170,7 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
   SLIP_ASSIGN_OR_RETURN(const CatalogDamage damage, catalog.FindNewestDamage());
   SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> stored, store.List(kDataFolder, ""));
   SLIP_ASSIGN_OR_RETURN(const Garbage marked, FindGarbage(catalog, plan.horizon, damage, stored));
-  // Damage among the marked moments delays the deletion until it is among those that go.
+  // Damage among the marked restore points delays the deletion until it is among those that go.
   const absl::StatusOr<Garbage> due =
       plan.horizon == plan.oldest_state ? marked : FindGarbage(catalog, plan.oldest_state, damage, stored);
 
@@ -183,12 +184,13 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
   const Garbage nothing;
   const Garbage& deleted = failure.ok() ? *due : nothing;
   const size_t gone = failure.ok() ? plan.deleted : 0;
-  const std::span<const MomentSummary> moments = std::span(facts.moments).first(plan.deleted + plan.marked);
+  const std::span<const RestorePointSummary> restore_points =
+      std::span(facts.restore_points).first(plan.deleted + plan.marked);
   return PruneResult{.keep = keep,
-                     .moments = facts.moments.size(),
+                     .restore_points = facts.restore_points.size(),
                      .oldest = plan.oldest,
-                     .deleted = DescribePart(moments.first(gone), deleted, nothing),
-                     .marked = DescribePart(moments.subspan(gone), marked, deleted),
+                     .deleted = DescribePart(restore_points.first(gone), deleted, nothing),
+                     .marked = DescribePart(restore_points.subspan(gone), marked, deleted),
                      .deletion_at = gone < plan.deleted && !plan.is_held ? facts.now : plan.deletion_at,
                      .is_held = plan.is_held,
                      .withdrawn = plan.withdrawn.size(),
@@ -207,7 +209,7 @@ absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& 
   return result;
 }
 
-absl::StatusOr<size_t> CountHeldMoments(ObjectStore& store) {
+absl::StatusOr<size_t> CountHeldRestorePoints(ObjectStore& store) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> horizons, ListNumbers(store, kHorizonFolder));
   if (horizons.empty()) return size_t{0};
   SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "backup/read/coordinator_state.h"
-#include "backup/read/moment_reader.h"
+#include "backup/read/restore_point_reader.h"
 #include "backup/read/restored_logs.h"
 #include "log/status.h"
 
@@ -27,10 +27,10 @@ absl::Status CheckAndCount(ByteSpan batches, bool checks_crcs, RestoreResult& re
 }
 
 // `logs`: nullptr only checks the batches.
-absl::Status CopyMoment(MomentReader& reader, RestoredLogs* logs, const RestoreOptions& options,
-                        RestoreResult& result) {
+absl::Status CopyRestorePoint(RestorePointReader& reader, RestoredLogs* logs, const RestoreOptions& options,
+                              RestoreResult& result) {
   for (;;) {
-    SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next, reader.Next());
+    SLIP_ASSIGN_OR_RETURN(const std::optional<RestorePointReader::Batches> next, reader.Next());
     if (!next) return absl::OkStatus();
     const absl::StatusOr<ByteSpan> fresh = logs == nullptr ? next->bytes : logs->Append(*next);
     const absl::Status taken =
@@ -74,21 +74,21 @@ absl::StatusOr<RestoreResult> Restore(FileIo& io, ObjectStore& store, const Rest
     SLIP_ASSIGN_OR_RETURN(logs, RestoredLogs::Open(io, options.log_dir, plan, options.point));
     result.kept_bytes = logs->kept_bytes();
   }
-  MomentReader::Starts starts;
+  RestorePointReader::Starts starts;
   for (const auto& [name, partition] : plan.partitions)
     if (IsRestored(name)) starts[name] = logs == nullptr ? Offset{0} : logs->ResumesAt(name);
-  MomentReader reader(store, plan, ledger, starts);
-  const absl::Status copied = CopyMoment(reader, logs.get(), options, result);
+  RestorePointReader reader(store, plan, ledger, starts);
+  const absl::Status copied = CopyRestorePoint(reader, logs.get(), options, result);
   if (!copied.ok() && logs != nullptr) logs->BreakOff();
   SLIP_RETURN_IF_ERROR(copied);
 
   std::map<TopicPartition, Offset> ends;
-  for (const auto& [partition, at_moment] : reader.partitions()) {
-    ends.emplace(partition, at_moment.end());
-    result.committed += at_moment.committed();
-    result.aborted += at_moment.aborted();
+  for (const auto& [partition, at_restore_point] : reader.partitions()) {
+    ends.emplace(partition, at_restore_point.end());
+    result.committed += at_restore_point.committed();
+    result.aborted += at_restore_point.aborted();
     result.transactions_are_unsure |=
-        at_moment.has_transactions() && !plan.partitions.contains({kTransactionsTopic, 0});
+        at_restore_point.has_transactions() && !plan.partitions.contains({kTransactionsTopic, 0});
   }
   LimitOffsets(ends, groups);
   result.groups = groups.size();

@@ -1,4 +1,4 @@
-// Writes a moment of a backup into a new log dir.
+// Writes a restore point of a backup into a new log dir.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -31,7 +31,7 @@ struct RestoreOptions {
 struct RestoreResult {
   uint64_t bytes = 0, records = 0, groups = 0;
   uint64_t kept_bytes = 0;               // that earlier runs have written; `bytes` and `records` leave them out
-  int64_t committed = 0, aborted = 0;    // transactions of a partition that were open at the moment
+  int64_t committed = 0, aborted = 0;    // transactions of a partition that were open at the restore point
   bool transactions_are_unsure = false;  // there are some, but the backup lacks __transaction_state
   std::optional<AuditReport> audit;      // of a log dir; unless it holds, the log dir is still marked as unfinished
 };

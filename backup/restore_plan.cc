@@ -44,56 +44,60 @@ struct PartitionInPlanning {
 }  // namespace
 
 absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog) {
-  int64_t oldest = 0;  // the entry of the oldest moment
+  int64_t oldest = 0;  // the entry of the oldest restore point
   if (catalog.oldest_state() > 0) {
     SLIP_ASSIGN_OR_RETURN(const CatalogHead head, catalog.HeadAt(catalog.oldest_state()));
-    if (head.moment) oldest = head.moment->summary.entry;
+    if (head.restore_point) oldest = head.restore_point->summary.entry;
     if (!head.damage.ok()) oldest = catalog.oldest_state();
   }
   BackupHistory history;
   const auto add = [&](const CatalogEntry& entry, CatalogPart) {
-    for (const MomentSummary& moment : entry.moments)
-      if (moment.entry >= oldest) history.moments.push_back(moment);
-    // The state that listed the oldest moment may be pruned.
-    if (history.moments.empty() && entry.moment && entry.moment->entry >= oldest) history.moments = {*entry.moment};
+    for (const RestorePointSummary& restore_point : entry.restore_points)
+      if (restore_point.entry >= oldest) history.restore_points.push_back(restore_point);
+    // The state that listed the oldest restore point may be pruned.
+    if (history.restore_points.empty() && entry.restore_point && entry.restore_point->entry >= oldest)
+      history.restore_points = {*entry.restore_point};
     for (const BackupEvent& event : entry.events)
       if (event.entry >= oldest) history.events.push_back(event);
   };
   SLIP_RETURN_IF_ERROR(catalog.ForEachPart(add, EntryDetail::kWithoutRanges));
-  if (!catalog.horizons().empty()) history.marked = MomentsBeforeThatOf(history.moments, catalog.horizons().back());
+  if (!catalog.horizons().empty())
+    history.marked = RestorePointsBeforeThatOf(history.restore_points, catalog.horizons().back());
   return history;
 }
 
-absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& summary) {
-  const std::optional<Moment>& newest = catalog.head().moment;
+absl::StatusOr<RestorePoint> ReadRestorePoint(const Catalog& catalog, const RestorePointSummary& summary) {
+  const std::optional<RestorePoint>& newest = catalog.head().restore_point;
   if (newest && newest->summary.entry == summary.entry) return *newest;
   SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(std::max(summary.entry, catalog.oldest_state())));
   const auto next_state = std::ranges::upper_bound(catalog.states(), summary.entry);
-  if (!head.damage.ok() && next_state != catalog.states().end()) {  // the last moment of a run is in its state too
+  if (!head.damage.ok() && next_state != catalog.states().end()) {  // a run's last restore point is in its state too
     SLIP_ASSIGN_OR_RETURN(CatalogHead later, catalog.HeadAt(*next_state));
-    if (later.moment && later.moment->summary.entry == summary.entry) head = std::move(later);
+    if (later.restore_point && later.restore_point->summary.entry == summary.entry) head = std::move(later);
   }
-  if (!head.moment || head.moment->summary.entry != summary.entry)
-    return absl::DataLossError(absl::StrCat(catalog.store().location(), " lacks the moment of entry ", summary.entry));
-  return *std::move(head.moment);
+  if (!head.restore_point || head.restore_point->summary.entry != summary.entry)
+    return absl::DataLossError(
+        absl::StrCat(catalog.store().location(), " lacks the restore point of entry ", summary.entry));
+  return *std::move(head.restore_point);
 }
 
 bool BelongsToMark(const StoredRange& range, const PartitionMark& mark) {
   return range.to > mark.start && range.from < mark.lineage.EndOf(range.branch);
 }
 
-absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen,
+absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, RestorePoint restore_point,
+                                        const PartitionChooser& is_chosen,
                                         const std::function<bool(const DataObject&)>& is_read,
                                         const PartVisitor& on_part) {
   RestorePlan plan;
-  plan.summary = moment.summary;
-  plan.source.groups = std::move(moment.source.groups);
+  plan.summary = restore_point.summary;
+  plan.source.groups = std::move(restore_point.source.groups);
   absl::flat_hash_map<TopicPartition, PartitionInPlanning> chosen;
-  for (auto& [name, mark] : moment.marks) {
+  for (auto& [name, mark] : restore_point.marks) {
     if (!IsInternalTopic(name.topic)) {
       SLIP_ASSIGN_OR_RETURN(const bool is_wanted, is_chosen(name));
       if (!is_wanted) continue;
-      plan.source.topics.try_emplace(name.topic, moment.source.topics[name.topic]);
+      plan.source.topics.try_emplace(name.topic, restore_point.source.topics[name.topic]);
     }
     auto& [planned_name, planned] = *plan.partitions.try_emplace(name).first;
     chosen[name] = {&planned_name, &planned, mark.start};
@@ -139,11 +143,11 @@ absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& o
   if (faults.empty()) return absl::OkStatus();
   const size_t more = faults.size() - std::min(faults.size(), kObjectsNamedMax);
   faults.resize(faults.size() - more);
-  return absl::DataLossError(absl::StrCat(
-      store.location(), " is damaged: ", absl::StrJoin(faults, ", "),
-      more > 0 ? absl::StrCat(", and ", more, " more") : "",
-      ". A rule of the bucket may have deleted objects; with versioning, restore them. Other topics and moments may be "
-      "whole"));
+  return absl::DataLossError(absl::StrCat(store.location(), " is damaged: ", absl::StrJoin(faults, ", "),
+                                          more > 0 ? absl::StrCat(", and ", more, " more") : "",
+                                          ". A rule of the bucket may have deleted objects; with versioning, restore "
+                                          "them. Other topics and restore points may be "
+                                          "whole"));
 }
 
 }  // namespace slipstream

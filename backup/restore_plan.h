@@ -1,4 +1,4 @@
-// Finds a moment in a backup, and the stored ranges that hold its records.
+// Finds a restore point in a backup, and the stored ranges that hold its records.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -10,22 +10,22 @@
 #include <vector>
 
 #include "backup/catalog.h"
-#include "backup/moment_order.h"
 #include "backup/read/range_list.h"
+#include "backup/restore_point_order.h"
 
 namespace slipstream {
 
 // What a backup offers.
 struct BackupHistory {
-  std::vector<MomentSummary> moments;  // that can be restored, in the order of their entries
-  size_t marked = 0;                   // a prune has marked the first of them for deletion
-  std::vector<BackupEvent> events;     // since the oldest of them
+  std::vector<RestorePointSummary> restore_points;  // that can be restored, in the order of their entries
+  size_t marked = 0;                                // a prune has marked the first of them for deletion
+  std::vector<BackupEvent> events;                  // since the oldest of them
 };
 // Blocks, as all functions here do.
 absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog);
 
 // REQUIRES: ReadHistory has returned `summary`.
-absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& summary);
+absl::StatusOr<RestorePoint> ReadRestorePoint(const Catalog& catalog, const RestorePointSummary& summary);
 
 // Returns true if the range has batches of the partition as it was at the mark.
 bool BelongsToMark(const StoredRange& range, const PartitionMark& mark);
@@ -42,7 +42,7 @@ struct RestorePlan {
   RestorePlan(RestorePlan&&) = default;
   RestorePlan& operator=(RestorePlan&&) = default;
 
-  MomentSummary summary;
+  RestorePointSummary summary;
   SourceDescription source;                               // of the chosen topics
   std::map<TopicPartition, PlannedPartition> partitions;  // the chosen ones, and Kafka's two internal topics
   std::vector<StoredObject> objects;                      // their sizes reach to their last planned range
@@ -55,7 +55,8 @@ using PartitionChooser = std::function<absl::StatusOr<bool>(const TopicPartition
 using PartVisitor = std::function<void(const CatalogEntry&, CatalogPart)>;
 // The plan has the ranges of the objects that `is_read`; nullptr: of all. Its gaps are the same either way. `on_part`
 // sees the catalog as it is read.
-absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen,
+absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, RestorePoint restore_point,
+                                        const PartitionChooser& is_chosen,
                                         const std::function<bool(const DataObject&)>& is_read = nullptr,
                                         const PartVisitor& on_part = nullptr);
 inline absl::StatusOr<bool> AnyPartition(const TopicPartition&) { return true; }

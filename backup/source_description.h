@@ -1,5 +1,5 @@
 // What a cluster knows about its topics besides their records: settings, and the offsets of consumer groups. A backup
-// has this for each moment. `follow` and `restore` leave it in their log dir for `hand-over`.
+// has this for each restore point. `follow` and `restore` leave it in their log dir for `hand-over`.
 #pragma once
 
 #include <absl/status/statusor.h>

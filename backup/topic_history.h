@@ -1,4 +1,4 @@
-// Finds the topics that the source has deleted while it was backed up, and the moments that still have them.
+// Finds the topics that the source has deleted while it was backed up, and the restore points that still have them.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -20,19 +20,20 @@ std::map<std::string, BackupEvent> FindDeletedTopics(const BackupHistory& histor
 // A topic of the source that was deleted.
 struct DeletedTopic {
   std::string name;
-  const MomentSummary* last_moment = nullptr;  // in the history
-  DescribedTopic described;                    // as that moment has it, and its marks
+  const RestorePointSummary* last_restore_point = nullptr;  // in the history
+  DescribedTopic described;                                 // as that restore point has it, and its marks
   std::map<TopicPartition, PartitionMark> marks;
 };
-// Returns each one that a moment still has, also several of one name, the oldest first. Only the newest `count_max`.
-// Blocks.
+// Returns each one that a restore point still has, also several of one name, the oldest first.
+// Only the newest `count_max`. Blocks.
 absl::StatusOr<std::vector<DeletedTopic>> ListDeletedTopics(const Catalog& catalog, const BackupHistory& history,
                                                             size_t count_max);
 
-std::map<TopicPartition, PartitionMark> MarksOfTopic(const Moment& moment, const std::string& topic);
+std::map<TopicPartition, PartitionMark> MarksOfTopic(const RestorePoint& restore_point, const std::string& topic);
 
-// Returns the last moment that has the topic as it was before this deletion; nullptr: none is left. Blocks.
-absl::StatusOr<const MomentSummary*> LastMomentBefore(const Catalog& catalog, const BackupHistory& history,
-                                                      const std::string& topic, const BackupEvent& deletion);
+// Returns the last restore point that has the topic as it was before this deletion; nullptr: none is left. Blocks.
+absl::StatusOr<const RestorePointSummary*> LastRestorePointBefore(const Catalog& catalog, const BackupHistory& history,
+                                                                  const std::string& topic,
+                                                                  const BackupEvent& deletion);
 
 }  // namespace slipstream

@@ -18,7 +18,7 @@ namespace slipstream {
 inline constexpr char kUnfinishedRestore[] = "restore_is_unfinished_run_slipstream_restore_again";
 
 struct NotedPoint {
-  std::string name;   // that no other moment of any backup has
+  std::string name;   // that no other restore point of any backup has
   std::string words;  // of --at
 };
 

@@ -71,7 +71,7 @@ asio::awaitable<absl::Status> ClusterRestore::CheckTopics() {
       } else if (!is_noted) {
         unnoted.push_back(partition);
       } else if (!is_same) {
-        co_return TopicIsInUse(topic.target, "was restored from another moment, backup or topic");
+        co_return TopicIsInUse(topic.target, "was restored from another restore point, backup or topic");
       } else if (const std::string& flags = checkpoint->second.range_flags; flags != order_.range_flags) {
         co_return TopicIsInUse(topic.target,
                                flags.empty() ? "was restored without a range" : "was restored with " + flags);
@@ -113,9 +113,9 @@ asio::awaitable<absl::Status> ClusterRestore::CheckOtherPartitions(const Restore
   for (const auto& [name, value] : topic.settings)
     if (DeletesMore(name, value, present[topic.target][name].value))
       co_return TopicIsInUse(topic.target, absl::StrCat("has records in other partitions, which ", name, "=", value,
-                                                        " of this moment could delete"));
-  target_.Warn(
-      absl::StrCat("topic ", topic.target, " has records in other partitions, and gets the settings of this moment"));
+                                                        " of this restore point could delete"));
+  target_.Warn(absl::StrCat("topic ", topic.target,
+                            " has records in other partitions, and gets the settings of this restore point"));
   co_return absl::OkStatus();
 }
 

@@ -295,12 +295,12 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const backup = app.add_subcommand("backup", "copy a cluster into object storage, to restore any minute");
   AddBackupFlags(*backup, chosen.backup);
   backup->footer(kBackupExamples + SettingsHelp(DescribeBackupSettings()));
-  AddCommand<ListBackupFlags>(*backup, chosen,
-                              {"list", "show the moments that a backup can restore", kListBackupExamples,
-                               AddListBackupFlags, RunListBackup, kAlways});
-  AddCommand<PruneFlags>(
+  AddCommand<ListBackupFlags>(
       *backup, chosen,
-      {"prune", "delete what only old moments of a backup need", kPruneExamples, AddPruneFlags, RunPrune, kAlways});
+      {"list", "show the restore points of a backup", kListBackupExamples, AddListBackupFlags, RunListBackup, kAlways});
+  AddCommand<PruneFlags>(*backup, chosen,
+                         {"prune", "delete what only old restore points of a backup need", kPruneExamples,
+                          AddPruneFlags, RunPrune, kAlways});
   AddCommand<BackupKeyFlags>(*backup, chosen,
                              {"key", "add, list or remove the keys of an encrypted backup", kBackupKeyExamples,
                               AddBackupKeyFlags, RunBackupKey, kAlways});
@@ -314,7 +314,7 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
 
   const auto writes_nothing = [](const RestoreFlags& flags) { return flags.dry_run || flags.check; };
   AddCommand<RestoreFlags>(app, chosen,
-                           {"restore", "write a moment of a backup into a running cluster, or a log dir",
+                           {"restore", "write a restore point of a backup into a running cluster, or a log dir",
                             kRestoreExamples, AddRestoreFlags, RunRestore, writes_nothing});
 }
 

@@ -11,16 +11,16 @@ constexpr BranchId kLostBranchesMax = 1'000'000'000;
 
 }  // namespace
 
-void DoubtMoment(MomentSummary& summary) {
+void DoubtRestorePoint(RestorePointSummary& summary) {
   summary.partitions_lacking = std::max(summary.partitions_lacking, summary.partitions);
   summary.last_branch = 0;  // its marks do not tell which branches have ended, so a prune keeps all
 }
 
-void DoubtMoment(Moment& moment) {
-  DoubtMoment(moment.summary);
-  for (auto& [name, mark] : moment.marks) {
+void DoubtRestorePoint(RestorePoint& restore_point) {
+  DoubtRestorePoint(restore_point.summary);
+  for (auto& [name, mark] : restore_point.marks) {
     mark.end_is_unknown = true;
-    int32_t& partitions = moment.source.topics[name.topic].partitions;
+    int32_t& partitions = restore_point.source.topics[name.topic].partitions;
     partitions = std::max(partitions, name.partition + 1);
   }
 }

@@ -6,9 +6,9 @@
 
 namespace slipstream {
 
-// Marks a moment that came after a lost entry as one that may lack records of any partition.
-void DoubtMoment(MomentSummary& summary);
-void DoubtMoment(Moment& moment);
+// Marks a restore point that came after a lost entry as one that may lack records of any partition.
+void DoubtRestorePoint(RestorePointSummary& summary);
+void DoubtRestorePoint(RestorePoint& restore_point);
 
 // Makes the tails safe for a writer to continue. Each gets a branch that no lost entry can have used.
 void BranchOffAllTails(CatalogHead& head);

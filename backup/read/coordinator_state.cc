@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "backup/read/moment_reader.h"
+#include "backup/read/restore_point_reader.h"
 #include "log/compression.h"
 #include "log/control_record.h"
 #include "log/status.h"
@@ -26,12 +26,12 @@ absl::Status ForEachRecordOf(const RecordBatchView& batch, absl::FunctionRef<abs
 absl::Status ForEachBatchOf(const char* topic, ObjectStore& store, const RestorePlan& plan,
                             const TransactionLedger& ledger,
                             absl::FunctionRef<absl::Status(const TopicPartition&, const RecordBatchView&)> take) {
-  MomentReader::Starts starts;
+  RestorePointReader::Starts starts;
   for (const auto& [name, partition] : plan.partitions)
     if (name.topic == topic) starts[name] = Offset{0};
-  MomentReader reader(store, plan, ledger, starts);
+  RestorePointReader reader(store, plan, ledger, starts);
   for (;;) {
-    SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next, reader.Next());
+    SLIP_ASSIGN_OR_RETURN(const std::optional<RestorePointReader::Batches> next, reader.Next());
     if (!next) return absl::OkStatus();
     for (BatchWalker walker(next->bytes); walker.Next();)
       SLIP_RETURN_IF_ERROR(Annotate(take(*next->partition, walker.batch()), next->partition->ToString()));

@@ -1,4 +1,4 @@
-// Reads what the source's coordinators knew at a moment, from the backup of Kafka's internal topics. Blocks.
+// Reads what the source's coordinators knew at a restore point, from the backup of Kafka's internal topics. Blocks.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -8,7 +8,7 @@
 
 namespace slipstream {
 
-// The ledger is empty if the moment has no __transaction_state.
+// The ledger is empty if the restore point has no __transaction_state.
 absl::StatusOr<TransactionLedger> ReadLedger(ObjectStore& store, const RestorePlan& plan);
 
 // Returns the committed offsets of all groups. Those that a transaction commits count as its records do.

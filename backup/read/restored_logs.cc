@@ -92,7 +92,7 @@ Offset RestoredLogs::ResumesAt(const TopicPartition& partition) const {
   return {std::min(restored.kept_end, plan_.partitions.at(partition).mark.end).value - 1};
 }
 
-absl::StatusOr<ByteSpan> RestoredLogs::Append(const MomentReader::Batches& batches) {
+absl::StatusOr<ByteSpan> RestoredLogs::Append(const RestorePointReader::Batches& batches) {
   Log& restored = logs_.at(*batches.partition);
   if (batches.lost) SLIP_RETURN_IF_ERROR(unfinished_.SetHole(*batches.partition, true));
   if (batches.lost && *batches.lost < restored.kept_end)

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "audit/audit_report.h"
-#include "backup/read/moment_reader.h"
+#include "backup/read/restore_point_reader.h"
 #include "backup/unfinished_restore.h"
 #include "log/log_directory.h"
 
@@ -26,11 +26,11 @@ class RestoredLogs {
                                                             const RestorePlan& plan, const NotedPoint& point);
 
   uint64_t kept_bytes() const { return kept_bytes_; }  // of earlier runs
-  // Returns where a MomentReader must begin.
+  // Returns where a RestorePointReader must begin.
   Offset ResumesAt(const TopicPartition& partition) const;
 
   // Appends the batches that the log lacks, and returns them.
-  absl::StatusOr<ByteSpan> Append(const MomentReader::Batches& batches);
+  absl::StatusOr<ByteSpan> Append(const RestorePointReader::Batches& batches);
   // Makes everything durable, as after a clean stop, and audits the files. Marks the restore as finished only if the
   // audit holds; else the next run begins the failed partitions again. `ends`: of the batches in the restore point.
   absl::StatusOr<AuditReport> Finish(OffsetsByGroup groups, const std::map<TopicPartition, Offset>& ends);

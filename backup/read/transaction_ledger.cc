@@ -7,7 +7,7 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kDecisionsKept = 64;  // of each producer, besides those after the moment
+constexpr size_t kDecisionsKept = 64;  // of each producer, besides those after the restore point
 // A difference between the clocks counts only if it explains four markers, nine in ten, and two more than equal clocks
 // do. One more proves nothing: the newest marker's decision may not be complete.
 constexpr int kMarkersForSkew = 4, kFurtherMarkersForSkew = 2;
@@ -22,7 +22,7 @@ int64_t DistanceFrom(const Decision& decision, int64_t time) {
 
 bool MayBelongTo(const SeenMarker& marker, const Decision& decision) {
   return marker.epoch == decision.epoch && marker.commits == decision.commits &&
-         (marker.may_be_later || decision.is_in_moment);
+         (marker.may_be_later || decision.is_in_restore_point);
 }
 
 // Returns how many complete decisions have a marker in their time if the leader's clock is ahead by `skew`.
@@ -86,7 +86,7 @@ std::vector<const Decision*> MatchMarkers(std::span<const SeenMarker> markers,
   return matched;
 }
 
-void TransactionLedger::Apply(const TransactionLogRecord& record, Timestamp time, bool is_in_moment) {
+void TransactionLedger::Apply(const TransactionLogRecord& record, Timestamp time, bool is_in_restore_point) {
   const bool prepares =
       record.status == TransactionStatus::kPrepareCommit || record.status == TransactionStatus::kPrepareAbort;
   if (const auto preparing = preparing_.find(record.transactional_id); preparing != preparing_.end()) {
@@ -94,18 +94,18 @@ void TransactionLedger::Apply(const TransactionLogRecord& record, Timestamp time
     // By the transactional id, since the producer id changes when its epochs are used up.
     Decision& decision = decisions_[preparing->second].back();
     decision.completed = std::max(time, decision.prepared);
-    decision.is_complete_in_moment = is_in_moment;
+    decision.is_complete_in_restore_point = is_in_restore_point;
     preparing_.erase(preparing);
   }
   if (!prepares) return;
   std::deque<Decision>& decisions = decisions_[record.producer_id];
-  if (is_in_moment && decisions.size() == kDecisionsKept) decisions.pop_front();
+  if (is_in_restore_point && decisions.size() == kDecisionsKept) decisions.pop_front();
   decisions.push_back({.epoch = record.producer_epoch,
                        .commits = record.status == TransactionStatus::kPrepareCommit,
                        .has_own_epoch = record.has_own_epoch,
                        .started = record.started,
                        .prepared = time,
-                       .is_in_moment = is_in_moment});
+                       .is_in_restore_point = is_in_restore_point});
   for (const TopicPartition& partition : record.partitions)
     decisions.back().partitions.push_back(
         numbers_.try_emplace(partition, static_cast<int32_t>(numbers_.size())).first->second);
@@ -130,7 +130,7 @@ bool TransactionLedger::CommitsTooLate(int64_t producer_id, const TopicPartition
   if (!markers.back().commits || !markers.back().may_be_later) return false;
   const Matched matched = Match(producer_id, partition, markers);
   return !matched.of_markers.empty() && matched.of_markers.back() != nullptr &&
-         !matched.of_markers.back()->is_in_moment;
+         !matched.of_markers.back()->is_in_restore_point;
 }
 
 const Decision* TransactionLedger::FindCommit(int64_t producer_id, const TopicPartition& partition,
@@ -138,7 +138,7 @@ const Decision* TransactionLedger::FindCommit(int64_t producer_id, const TopicPa
   const Matched matched = Match(producer_id, partition, markers);
   // A producer begins a transaction only when the one before is complete, so there is at most one such decision.
   const auto ending = std::ranges::find_if(matched.decisions, [](const Decision* decision) {
-    return decision->is_in_moment && !decision->is_complete_in_moment;
+    return decision->is_in_restore_point && !decision->is_complete_in_restore_point;
   });
   if (ending == matched.decisions.end() || !(*ending)->commits) return nullptr;
   if ((*ending)->completed < Timestamp{0}) return *ending;

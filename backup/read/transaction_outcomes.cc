@@ -8,16 +8,16 @@
 namespace slipstream {
 
 absl::Status TransactionOutcomes::Take(const RangeReader::Read& read) {
-  SLIP_RETURN_IF_ERROR(TakeBatches(at_moment_.PassHole(read.range, /*is_lost=*/!read.damage.ok())));
-  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_moment_.TakeUnchanged(read.bytes, read.range.end));
+  SLIP_RETURN_IF_ERROR(TakeBatches(at_restore_point_.PassHole(read.range, /*is_lost=*/!read.damage.ok())));
+  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_restore_point_.TakeUnchanged(read.bytes, read.range.end));
   SLIP_RETURN_IF_ERROR(TakeBatches(batches, /*are_stored=*/true));
   taken_to_ = read.range.end;
   if (++taken_ < planned_.ranges.size()) return absl::OkStatus();
-  return TakeBatches(at_moment_.Finish());
+  return TakeBatches(at_restore_point_.Finish());
 }
 
 absl::Status TransactionOutcomes::TakeBatches(ByteSpan batches, bool are_stored) {
-  if (!at_moment_.has_transactions()) return absl::OkStatus();
+  if (!at_restore_point_.has_transactions()) return absl::OkStatus();
   for (BatchWalker walker(batches); walker.Next();) {
     const RecordBatchView batch = walker.batch();
     if (!batch.is_transactional()) continue;
@@ -29,7 +29,8 @@ absl::Status TransactionOutcomes::TakeBatches(ByteSpan batches, bool are_stored)
     const auto open = open_.find(batch.producer_id());
     if (open == open_.end()) continue;
     // Compaction empties a marker only after it has removed the records of an aborted transaction.
-    if (marker && (marker->type != ControlType::kCommit || (are_stored && at_moment_.IsOwnMarker(batch.base_offset()))))
+    if (marker &&
+        (marker->type != ControlType::kCommit || (are_stored && at_restore_point_.IsOwnMarker(batch.base_offset()))))
       aborted_.push_back({{open->first, open->second}, batch.base_offset()});
     open_.erase(open);
   }
@@ -50,7 +51,7 @@ std::vector<AbortedTransaction> TransactionOutcomes::AbortedWithin(Offset from, 
 std::vector<UnendedTransaction> TransactionOutcomes::UnendedWithin(Offset from, Offset to) const {
   std::vector<UnendedTransaction> within;
   for (auto each = std::ranges::lower_bound(aborted_, from, {}, &Aborted::marker); each != aborted_.end(); ++each)
-    if (each->transaction.first_offset < to && at_moment_.IsOwnMarker(each->marker))
+    if (each->transaction.first_offset < to && at_restore_point_.IsOwnMarker(each->marker))
       within.push_back({each->transaction.producer_id, {each->transaction.first_offset, each->marker}});
   return within;
 }

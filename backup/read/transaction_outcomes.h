@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "backup/read/partition_at_moment.h"
+#include "backup/read/partition_at_restore_point.h"
 #include "backup/read/range_reader.h"
 #include "session/wire/messages/fetch.h"
 
@@ -23,7 +23,8 @@ class TransactionOutcomes {
  public:
   // `plan` and `ledger` outlive this. REQUIRES: `partition` is a key in plan.partitions.
   TransactionOutcomes(const RestorePlan& plan, const TopicPartition& partition, const TransactionLedger& ledger)
-      : planned_(plan.partitions.at(partition)), at_moment_(partition, planned_.mark, ledger, plan.summary.time) {}
+      : planned_(plan.partitions.at(partition)),
+        at_restore_point_(partition, planned_.mark, ledger, plan.summary.time) {}
 
   size_t taken() const { return taken_; }  // ranges so far
   // Takes the partition's next range. A damaged one is a hole. kDataLoss: its bytes are no whole batches.
@@ -43,7 +44,7 @@ class TransactionOutcomes {
   absl::Status TakeBatches(ByteSpan batches, bool are_stored = false);
 
   const PlannedPartition& planned_;
-  PartitionAtMoment at_moment_;
+  PartitionAtRestorePoint at_restore_point_;
   size_t taken_ = 0;
   Offset taken_to_;
   absl::flat_hash_map<int64_t, Offset> open_;  // the first offset, by producer

@@ -35,7 +35,7 @@ absl::Status CheckNotStopped(const DamageOptions& options) {
 
 }  // namespace
 
-absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t moments) {
+absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t restore_points) {
   if (objects.empty()) return absl::OkStatus();
   std::vector<std::string> named;
   for (const auto& [name, damage] : objects) {
@@ -47,12 +47,13 @@ absl::Status DamageAsError(const std::string& location, const DamagedObjects& ob
                                  damage.is_missing ? " is missing" : " has changed"));
   }
   const std::string spoiled =
-      moments == 0 ? "No moment lacks records because of that"
-                   : absl::StrCat("`backup list` shows the ", moments,
-                                  moments == 1 ? " moment that lacks" : " moments that lack", " records");
+      restore_points == 0
+          ? "No restore point lacks records because of that"
+          : absl::StrCat("`backup list` shows the ", restore_points,
+                         restore_points == 1 ? " restore point that lacks" : " restore points that lack", " records");
   const auto is_key = [](const auto& object) { return absl::StartsWith(object.first, kKeysFolder); };
   std::vector<std::string> sentences = {absl::StrCat(location, " is damaged: ", absl::StrJoin(named, ", "))};
-  if (moments > 0 || !std::ranges::all_of(objects, is_key)) sentences.push_back(spoiled);
+  if (restore_points > 0 || !std::ranges::all_of(objects, is_key)) sentences.push_back(spoiled);
   if (std::ranges::any_of(objects, is_key))
     sentences.emplace_back(
         "Bring back the key's earlier version, or run `backup key remove` and `backup key add` for it");
@@ -76,24 +77,24 @@ absl::StatusOr<DamageSearch> DamageSearch::Begin(const Catalog& catalog, DamageO
   if (catalog.oldest_state() == 0) return search;
   search.expected_states_.insert(catalog.oldest_state());
   SLIP_ASSIGN_OR_RETURN(CatalogHead oldest, catalog.HeadAt(catalog.oldest_state()));
-  if (oldest.damage.ok() && oldest.moment) search.oldest_ = std::move(oldest);
+  if (oldest.damage.ok() && oldest.restore_point) search.oldest_ = std::move(oldest);
   return search;
 }
 
 // A state that stays also names objects that a prune has deleted. So this never needs more than FindNeeds did.
 bool DamageSearch::IsNeeded(const StoredRange& range, int64_t entry) const {
-  const auto is_in = [&range](const std::optional<Moment>& moment) {
-    if (!moment) return false;
-    const auto mark = moment->marks.find(range.partition);
-    return mark != moment->marks.end() && BelongsToMark(range, mark->second);
+  const auto is_in = [&range](const std::optional<RestorePoint>& restore_point) {
+    if (!restore_point) return false;
+    const auto mark = restore_point->marks.find(range.partition);
+    return mark != restore_point->marks.end() && BelongsToMark(range, mark->second);
   };
   if (catalog_->oldest_state() == 0) return true;
-  if (!oldest_) return entry > catalog_->oldest_state() || is_in(catalog_->head().moment);
-  if (is_in(oldest_->moment)) return true;
-  const MomentSummary& summary = oldest_->moment->summary;
+  if (!oldest_) return entry > catalog_->oldest_state() || is_in(catalog_->head().restore_point);
+  if (is_in(oldest_->restore_point)) return true;
+  const RestorePointSummary& summary = oldest_->restore_point->summary;
   if (range.branch <= summary.last_branch) return false;
   if (entry > summary.entry) return true;
-  // The branch has either begun while the oldest moment waited for its records, or has ended before.
+  // The branch has either begun while the oldest restore point waited for its records, or has ended before.
   const auto tail = oldest_->tails.find(range.partition);
   return tail != oldest_->tails.end() && range.to > tail->second.start &&
          range.from < tail->second.lineage.EndOf(range.branch);
@@ -210,7 +211,7 @@ absl::Status DamageSearch::CheckStates() {
   SLIP_RETURN_IF_ERROR(Confirm(kStateFolder, missing, /*are_listed=*/false));
   SLIP_RETURN_IF_ERROR(Confirm(kStateFolder, unread, /*are_listed=*/true));
   // A prune keeps some states before the oldest one, and only the ranges that are not named show that one is lost.
-  if (oldest_ && !losses_.named.HasAllOf(*oldest_->moment)) damage_.objects[kStateFolder] = {.is_missing = true};
+  if (oldest_ && !losses_.named.HasAllOf(*oldest_->restore_point)) damage_.objects[kStateFolder] = {.is_missing = true};
   return absl::OkStatus();
 }
 
@@ -241,8 +242,8 @@ absl::StatusOr<BackupDamage> DamageSearch::Finish() && {
   SLIP_RETURN_IF_ERROR(CheckKeys());
   if (options_.is_due || options_.known.contains(kBackupFile)) SLIP_RETURN_IF_ERROR(CheckBackupFile());
   if (damage_.objects.empty()) return std::move(damage_);
-  const int64_t oldest_moment = oldest_ ? oldest_->moment->summary.entry : catalog_->oldest_state();
-  SLIP_ASSIGN_OR_RETURN(damage_.moments, FindSpoiledMoments(*catalog_, oldest_moment, losses_));
+  const int64_t oldest_restore_point = oldest_ ? oldest_->restore_point->summary.entry : catalog_->oldest_state();
+  SLIP_ASSIGN_OR_RETURN(damage_.restore_points, FindSpoiledRestorePoints(*catalog_, oldest_restore_point, losses_));
 
   // A prune writes into pruned/ before it deletes anything.
   const absl::StatusOr<Catalog> now = Catalog::Open(catalog_->store());
@@ -252,7 +253,7 @@ absl::StatusOr<BackupDamage> DamageSearch::Finish() && {
   if (options_.is_due) options_.is_due = [this](const std::string& name) { return damage_.objects.contains(name); };
   SLIP_ASSIGN_OR_RETURN(BackupDamage left, FindDamage(*now, options_));
   damage_.objects = std::move(left.objects);
-  damage_.moments = std::move(left.moments);
+  damage_.restore_points = std::move(left.restore_points);
   return std::move(damage_);
 }
 

@@ -1,4 +1,4 @@
-// Finds the objects that kept moments need, and that the store has lost or changed. All calls block.
+// Finds the objects that kept restore points need, and that the store has lost or changed. All calls block.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -15,7 +15,7 @@
 
 #include "backup/catalog.h"
 #include "backup/encryption/key_ring.h"
-#include "backup/scrub/spoiled_moments.h"
+#include "backup/scrub/spoiled_restore_points.h"
 
 namespace slipstream {
 
@@ -30,13 +30,13 @@ struct DamageOptions {
 
 struct BackupDamage {
   DamagedObjects objects;
-  std::set<int64_t> moments;                  // that lack records because of them, by their entries
+  std::set<int64_t> restore_points;           // that lack records because of them, by their entries
   uint64_t read_objects = 0, read_bytes = 0;  // of the data objects
   uint64_t archived = 0;                      // data objects that were due, and cannot be read without a retrieval
 };
 
-// Returns kDataLoss, which names the first few objects; OK if there are none. `moments`: how many are spoiled.
-absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t moments);
+// Returns kDataLoss, which names the first few objects; OK if there are none. `restore_points`: how many are spoiled.
+absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t restore_points);
 
 DamagedObjects DamagedKeysOf(const std::vector<ListedKey>& keys);
 

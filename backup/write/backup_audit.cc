@@ -44,14 +44,14 @@ void CutAtLostRanges(const std::vector<LostRange>& lost, std::vector<TopicFacts>
   }
 }
 
-// A broker does not list a group that this client may not describe, so a moment leaves it out without an error.
+// A broker does not list a group that this client may not describe, so a restore point leaves it out without an error.
 asio::awaitable<void> ExplainLackingGroups(Admin& source, std::vector<std::string> groups, AuditFacts& facts) {
   const auto forbidden = co_await source.FindForbiddenGroups(groups, /*describe=*/true);
   for (const std::string& name : groups) {
     absl::Status why = absl::IsUnimplemented(forbidden.status()) ? absl::OkStatus() : forbidden.status();
     if (forbidden.ok() && std::ranges::count(*forbidden, name) > 0)
       why = source.GroupRefusal(name, "describing the group", KafkaError::kGroupAuthorizationFailed);
-    if (why.ok() && facts.promise == Promise::kRunning) continue;  // it may have committed since the moment
+    if (why.ok() && facts.promise == Promise::kRunning) continue;  // it may have committed since the restore point
     GroupFacts& group = facts.groups.emplace_back();
     group.name = group.copy_name = name;
     group.offsets = why.ok() ? absl::NotFoundError("it has no offsets") : why;
@@ -115,22 +115,22 @@ asio::awaitable<bool> BackupAudit::NeedsCheck() {
   co_return result.ok() && !has_all;
 }
 
-std::vector<TopicFacts> BackupAudit::ListTopics(const Moment& moment, Promise promise) const {
+std::vector<TopicFacts> BackupAudit::ListTopics(const RestorePoint& restore_point, Promise promise) const {
   std::set<std::string> copied;
-  for (const auto& [name, mark] : moment.marks)
+  for (const auto& [name, mark] : restore_point.marks)
     if (!IsInternalTopic(name.topic) || (topics_.has_own_topics() && topics_.partitions().contains(name)))
       copied.insert(name.topic);
   std::vector<TopicFacts> topics = ListAskedTopics(source_, copied);
-  // A moment has all topics that were listed when it was taken. Newer ones lie beyond the goal of the run.
+  // A restore point has all topics that were listed when it was taken. Newer ones lie beyond the goal of the run.
   if (promise == Promise::kGoal)
     std::erase_if(topics, [this](const TopicFacts& topic) {
       return !topic.was_copied && topic.excuse.empty() && topics_.topics().contains(topic.name);
     });
   for (TopicFacts& topic : topics) {
-    if (const auto stored = moment.source.topics.find(topic.name); stored != moment.source.topics.end())
+    if (const auto stored = restore_point.source.topics.find(topic.name); stored != restore_point.source.topics.end())
       topic.source_id = stored->second.id;
-    for (auto entry = moment.marks.lower_bound({topic.name, 0});
-         entry != moment.marks.end() && entry->first.topic == topic.name; ++entry) {
+    for (auto entry = restore_point.marks.lower_bound({topic.name, 0});
+         entry != restore_point.marks.end() && entry->first.topic == topic.name; ++entry) {
       const auto& [name, mark] = *entry;
       const auto live = topics_.partitions().find(name);
       const PartitionTail* const tail = live == topics_.partitions().end() ? nullptr : &live->second->tail;
@@ -138,18 +138,18 @@ std::vector<TopicFacts> BackupAudit::ListTopics(const Moment& moment, Promise pr
       if (promise == Promise::kRunning && (tail == nullptr || tail->lineage.branch != mark.lineage.branch)) continue;
       AddMark(mark, name.partition, tail == nullptr ? mark.end : tail->end, topic);
       if (promise == Promise::kGoal) topic.notes[name.partition].goal = mark.end;
-      // The next moment begins after a gap.
+      // The next restore point begins after a gap.
       if (promise == Promise::kRunning) topic.notes[name.partition].gap_excuse = "the backup goes on after a gap";
     }
   }
   return topics;
 }
 
-std::vector<std::string> BackupAudit::ListLackingGroups(const Moment& moment) const {
+std::vector<std::string> BackupAudit::ListLackingGroups(const RestorePoint& restore_point) const {
   const absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups);
-  if (!wanted.ok() || moment.source.topics.contains(kOffsetsTopic)) return {};  // that topic has all groups
+  if (!wanted.ok() || restore_point.source.topics.contains(kOffsetsTopic)) return {};  // that topic has all groups
   std::vector<std::string> groups = wanted->LiteralNames();
-  std::erase_if(groups, [&](const std::string& group) { return moment.source.groups.contains(group); });
+  std::erase_if(groups, [&](const std::string& group) { return restore_point.source.groups.contains(group); });
   return groups;
 }
 
@@ -165,8 +165,8 @@ asio::awaitable<AuditReport> BackupAudit::AskAndJudge(AuditFacts facts, std::vec
 asio::awaitable<std::optional<AuditReport>> BackupAudit::AuditRunning(std::function<asio::awaitable<void>()> heal) {
   if (!listed_at_) co_return std::nullopt;
   if (const bool needs_check = co_await NeedsCheck(); needs_check) co_await heal();
-  const Moment none;
-  const std::optional<Moment>& newest = store_.uploader.newest_moment();
+  const RestorePoint none;
+  const std::optional<RestorePoint>& newest = store_.uploader.newest_restore_point();
   AuditFacts facts;
   facts.topics = ListTopics(newest ? *newest : none, Promise::kRunning);
   std::vector<std::string> groups = newest ? ListLackingGroups(*newest) : std::vector<std::string>();
@@ -174,27 +174,27 @@ asio::awaitable<std::optional<AuditReport>> BackupAudit::AuditRunning(std::funct
 }
 
 asio::awaitable<AuditReport> BackupAudit::AuditAtEnd() {
-  Moment moment = *store_.uploader.newest_moment();
+  RestorePoint restore_point = *store_.uploader.newest_restore_point();
   std::vector<LostRange> lost;
   const std::function<absl::Status()> check = [&]() -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store_.objects));
     SLIP_RETURN_IF_ERROR(catalog.damage());
-    const std::optional<Moment>& stored = catalog.head().moment;
-    if (!stored || stored->summary.entry < moment.summary.entry)
-      return absl::DataLossError("the catalog has lost the newest moment");
-    SLIP_ASSIGN_OR_RETURN(lost, FindLostRangesOf(catalog, moment));
+    const std::optional<RestorePoint>& stored = catalog.head().restore_point;
+    if (!stored || stored->summary.entry < restore_point.summary.entry)
+      return absl::DataLossError("the catalog has lost the newest restore point");
+    SLIP_ASSIGN_OR_RETURN(lost, FindLostRangesOf(catalog, restore_point));
     return absl::OkStatus();
   };
   const absl::Status checked = co_await OnPool(store_.pool, check);
   if (!tasks_.cancelled()) NoteStore(checked);
-  AuditFacts facts{.promise = Promise::kGoal, .topics = ListTopics(moment, Promise::kGoal)};
+  AuditFacts facts{.promise = Promise::kGoal, .topics = ListTopics(restore_point, Promise::kGoal)};
   CutAtLostRanges(lost, facts.topics);
-  std::vector<std::string> groups = ListLackingGroups(moment);
+  std::vector<std::string> groups = ListLackingGroups(restore_point);
   co_return co_await AskAndJudge(std::move(facts), std::move(groups));
 }
 
 absl::Status BackupAudit::CheckLossesAreHealed() const {
-  const Moment& newest = *store_.uploader.newest_moment();
+  const RestorePoint& newest = *store_.uploader.newest_restore_point();
   for (const auto& [name, loss] : losses_) {
     const auto mark = newest.marks.find(name);
     const auto topic = newest.source.topics.find(name.topic);
@@ -202,9 +202,9 @@ absl::Status BackupAudit::CheckLossesAreHealed() const {
         !AreDifferentTopics(loss.topic_id, topic->second.id) && mark->second.start <= loss.offsets.from)
       continue;
     return WithTrouble(
-        absl::DataLossError(absl::StrCat("the store has lost records that could not be copied again, such as ",
-                                         name.ToString(), " from offset ", loss.offsets.from.value,
-                                         "; the newest moment is whole. Check what deletes objects in the store")),
+        absl::DataLossError(absl::StrCat(
+            "the store has lost records that could not be copied again, such as ", name.ToString(), " from offset ",
+            loss.offsets.from.value, "; the newest restore point is whole. Check what deletes objects in the store")),
         TroubleKind::kIncomplete);
   }
   return absl::OkStatus();

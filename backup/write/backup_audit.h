@@ -1,4 +1,5 @@
-// Audits a backup: the source against the newest moment, and that moment against the objects in the store.
+// Audits a backup: the source against the newest restore point,
+// and that restore point against the objects in the store.
 #pragma once
 
 #include <chrono>
@@ -37,9 +38,9 @@ class BackupAudit {
   // Audits a running backup with at most one listing. Reading the catalog takes many requests, so it calls `heal` only
   // if an object has vanished. `heal` calls NoteCheck. Returns nullopt before the first NoteCheck.
   asio::awaitable<std::optional<AuditReport>> AuditRunning(std::function<asio::awaitable<void>()> heal);
-  // Audits the newest moment as a restore would find it. REQUIRES: this run has stored one.
+  // Audits the newest restore point as a restore would find it. REQUIRES: this run has stored one.
   asio::awaitable<AuditReport> AuditAtEnd();
-  // Returns an error if this run has found records lost that the newest moment does not have again.
+  // Returns an error if this run has found records lost that the newest restore point does not have again.
   absl::Status CheckLossesAreHealed() const;
 
  private:
@@ -51,9 +52,9 @@ class BackupAudit {
   void NoteStore(const absl::Status& checked);
   // Returns true if the store has lost an object since the last listing, or if the last check was incomplete.
   asio::awaitable<bool> NeedsCheck();
-  std::vector<TopicFacts> ListTopics(const Moment& moment, Promise promise) const;
-  // Returns the groups that the user has named, and of which the moment has no offsets.
-  std::vector<std::string> ListLackingGroups(const Moment& moment) const;
+  std::vector<TopicFacts> ListTopics(const RestorePoint& restore_point, Promise promise) const;
+  // Returns the groups that the user has named, and of which the restore point has no offsets.
+  std::vector<std::string> ListLackingGroups(const RestorePoint& restore_point) const;
   asio::awaitable<AuditReport> AskAndJudge(AuditFacts facts, std::vector<std::string> lacking_groups);
 
   TaskGroup tasks_;

@@ -1,7 +1,7 @@
 // The Consumers of a backup, one for each thread that fetches. The first thread is the backup's own.
 //
-// All Consumers run on the backup's thread, so cursors, tails and moments need no lock. Only their connections run on
-// the other threads: see thread_endpoint.h.
+// All Consumers run on the backup's thread, so cursors, tails and restore points need no lock. Only their connections
+// run on the other threads: see thread_endpoint.h.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>

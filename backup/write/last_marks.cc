@@ -4,22 +4,22 @@
 
 namespace slipstream {
 
-bool HasUnmarkedRecords(const SourcePartition& partition, const Moment& moment) {
+bool HasUnmarkedRecords(const SourcePartition& partition, const RestorePoint& restore_point) {
   const PartitionTail& tail = partition.tail;
-  const auto mark = moment.marks.find(partition.name);
-  return tail.end > tail.start && (mark == moment.marks.end() || tail.end > mark->second.end);
+  const auto mark = restore_point.marks.find(partition.name);
+  return tail.end > tail.start && (mark == restore_point.marks.end() || tail.end > mark->second.end);
 }
 
-void AddLastMark(const SourcePartition& partition, Moment& moment) {
+void AddLastMark(const SourcePartition& partition, RestorePoint& restore_point) {
   const PartitionTail& tail = partition.tail;
-  PartitionMark& mark = moment.marks[partition.name];
+  PartitionMark& mark = restore_point.marks[partition.name];
   if (tail.end < mark.end) return;
   // All gaps lie below the start of a tail.
   mark = {.lineage = tail.lineage, .start = std::min(tail.start, tail.end), .end = tail.end};
   mark.BecomeLast();
 }
 
-bool KeepEarlierStart(const SourcePartition& partition, const Moment& before, Moment& next) {
+bool KeepEarlierStart(const SourcePartition& partition, const RestorePoint& before, RestorePoint& next) {
   const auto old = before.marks.find(partition.name);
   const auto found = next.marks.find(partition.name);
   if (old == before.marks.end() || found == next.marks.end()) return false;
@@ -34,10 +34,10 @@ bool KeepEarlierStart(const SourcePartition& partition, const Moment& before, Mo
   return has_unmarked;
 }
 
-void CountPartitions(Moment& moment) {
-  MomentSummary& summary = moment.summary;
+void CountPartitions(RestorePoint& restore_point) {
+  RestorePointSummary& summary = restore_point.summary;
   summary.partitions = summary.partitions_lacking = 0;
-  for (const auto& [name, mark] : moment.marks) {
+  for (const auto& [name, mark] : restore_point.marks) {
     summary.partitions += IsInternalTopic(name.topic) ? 0 : 1;
     summary.partitions_lacking += mark.is_whole() ? 0 : 1;
   }

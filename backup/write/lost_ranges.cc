@@ -19,22 +19,22 @@ BranchId BranchAt(const Lineage& lineage, Offset offset) {
 }
 
 // Plans a restore with the ranges of the objects that may be damaged.
-absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, Moment moment, const DamagedObjects& damaged,
-                                         std::vector<StoredObject>& listed) {
+absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, RestorePoint restore_point,
+                                         const DamagedObjects& damaged, std::vector<StoredObject>& listed) {
   // The catalog was read first, so it names only objects that were stored before this listing.
   SLIP_ASSIGN_OR_RETURN(listed, catalog.store().List(kDataFolder, ""));
-  return PlanRestore(catalog, std::move(moment), AnyPartition, [&](const DataObject& object) {
+  return PlanRestore(catalog, std::move(restore_point), AnyPartition, [&](const DataObject& object) {
     const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
     return damaged.contains(object.name) || found == listed.end() || found->name != object.name ||
            found->size != object.size;
   });
 }
 
-absl::StatusOr<std::vector<LostRange>> FindLostUpTo(const Catalog& catalog, Moment moment,
+absl::StatusOr<std::vector<LostRange>> FindLostUpTo(const Catalog& catalog, RestorePoint restore_point,
                                                     const DamagedObjects& damaged, std::vector<StoredObject>& listed) {
   std::vector<LostRange> lost;
-  if (moment.marks.empty()) return lost;
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, std::move(moment), damaged, listed));
+  if (restore_point.marks.empty()) return lost;
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, std::move(restore_point), damaged, listed));
   absl::flat_hash_map<TopicPartition, size_t> last_lost;  // an emptied place has millions of lost neighbours
   const auto add = [&](const TopicPartition& name, OffsetRange offsets, absl::string_view why) {
     const BranchId branch = BranchAt(plan.partitions.at(name).mark.lineage, offsets.from);
@@ -69,15 +69,15 @@ bool BelongsToTail(const LostRange& range, const PartitionTail& tail) {
 
 absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, const DamagedObjects& damaged,
                                                       std::vector<StoredObject>& listed) {
-  Moment at_tails;
+  RestorePoint at_tails;
   for (const auto& [name, tail] : catalog.head().tails)
     at_tails.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
   return FindLostUpTo(catalog, std::move(at_tails), damaged, listed);
 }
 
-absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const Moment& moment) {
+absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const RestorePoint& restore_point) {
   std::vector<StoredObject> listed;
-  return FindLostUpTo(catalog, moment, DamagedObjects(), listed);
+  return FindLostUpTo(catalog, restore_point, DamagedObjects(), listed);
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-// Finds the records that the next moments need, and that the store has lost.
+// Finds the records that the next restore points need, and that the store has lost.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -17,7 +17,7 @@ struct LostRange {
   std::string why;  // names the object
 };
 
-// Returns true if the partition's next moments need the range.
+// Returns true if the partition's next restore points need the range.
 bool BelongsToTail(const LostRange& range, const PartitionTail& tail);
 
 // Compares the catalog with its tails and with a listing, and confirms each lost object by asking for it.
@@ -25,7 +25,7 @@ bool BelongsToTail(const LostRange& range, const PartitionTail& tail);
 // listing. Blocks.
 absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, const DamagedObjects& damaged,
                                                       std::vector<StoredObject>& listed);
-// Does the same for the ranges that one moment needs, and reads only those of objects that the listing lacks.
-absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const Moment& moment);
+// Does the same for the ranges that one restore point needs, and reads only those of objects that the listing lacks.
+absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const RestorePoint& restore_point);
 
 }  // namespace slipstream

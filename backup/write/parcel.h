@@ -39,7 +39,7 @@ class Parcel {
   // They count once the objects are stored.
   Changes<TopicPartition, PartitionTail> tails;
   std::vector<BackupEvent> events;
-  std::optional<Moment> moment;
+  std::optional<RestorePoint> restore_point;
   BranchId last_branch = 0;
 
  private:

@@ -14,7 +14,7 @@
 namespace slipstream {
 namespace {
 
-// Only a moment needs the newest records, and MomentTaker asks for them.
+// Only a restore point needs the newest records, and RestorePointTaker asks for them.
 constexpr std::chrono::milliseconds kFetchInterval{250};
 
 ConsumerConfig ConsumerOfBackup(const BackupConfig& config) {

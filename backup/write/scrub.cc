@@ -1,6 +1,6 @@
 #include "backup/write/scrub.h"
 
-#include "backup/moment_order.h"
+#include "backup/restore_point_order.h"
 
 namespace slipstream {
 namespace {
@@ -30,7 +30,7 @@ DamagedObjects Scrub::End(const Search& search, const BackupDamage& found) {
     reads_all_ = false;
   }
   read_bytes_ += found.read_bytes;
-  spoiled_moments_ = found.moments.size();
+  spoiled_restore_points_ = found.restore_points.size();
   // The search has not looked for what another one has found since it began.
   for (const auto& [name, damage] : search.options.known)
     if (!found.objects.contains(name)) note_.damaged.erase(name);

@@ -33,11 +33,11 @@ class Scrub {
   void Stop() { stop_ = true; }  // the searches that read a share, also later ones
 
   const ScrubNote& note() const { return note_; }
-  size_t spoiled_moments() const { return spoiled_moments_; }
+  size_t spoiled_restore_points() const { return spoiled_restore_points_; }
   uint64_t read_bytes() const { return read_bytes_; }
   // Returns an error if this run has found new damage.
   absl::Status CheckNothingIsNew(const std::string& location) const {
-    return DamageAsError(location, new_damage_, spoiled_moments_);
+    return DamageAsError(location, new_damage_, spoiled_restore_points_);
   }
 
  private:
@@ -45,7 +45,7 @@ class Scrub {
   ScrubNote note_;
   bool reads_all_;
   DamagedObjects new_damage_;
-  size_t spoiled_moments_ = 0;
+  size_t spoiled_restore_points_ = 0;
   uint64_t read_bytes_ = 0;
   std::atomic<bool> stop_ = false;
 };

@@ -52,7 +52,7 @@ struct SourcePartition : std::enable_shared_from_this<SourcePartition> {
   LeaderEpoch leader_epoch;
   Offset high_watermark;
 
-  std::vector<OffsetRange> gaps = {};  // that moments which are not stored yet may need
+  std::vector<OffsetRange> gaps = {};  // that restore points which are not stored yet may need
   Offset whole_from = {};              // the tail is known to have no gap from here on
   Timestamp appended_at = {};          // the tail has no batch that was fetched later
   uint64_t compacted_batches = 0;      // how often a response showed that compaction had removed records

@@ -66,9 +66,9 @@ SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscri
     DescribedTopic& topic = topics_[name.topic];
     topic.id = tail.topic_id;
     topic.partitions = name.partition + 1;
-    if (!head.moment) continue;
-    const auto stored = head.moment->source.topics.find(name.topic);
-    if (stored != head.moment->source.topics.end() && stored->second.id == topic.id) {
+    if (!head.restore_point) continue;
+    const auto stored = head.restore_point->source.topics.find(name.topic);
+    if (stored != head.restore_point->source.topics.end() && stored->second.id == topic.id) {
       topic.settings = stored->second.settings;
       topic.replicas = stored->second.replicas;
       topic.acls = stored->second.acls;
@@ -198,7 +198,8 @@ void SourceTopics::Remove(std::string topic, const std::string& why) {
 void SourceTopics::LeaveOutUnreadable() {
   for (const auto& [topic, consequence] :
        {std::pair(kOffsetsTopic, "the offsets of groups are asked for, and may not match transactions exactly"),
-        std::pair(kTransactionsTopic, "a transaction that ends during a moment may be restored in part")}) {
+        std::pair(kTransactionsTopic,
+                  "a transaction that ends while a restore point is taken may be restored in part")}) {
     const auto first = partitions_.find({topic, 0});
     if (first == partitions_.end()) continue;
     bool is_old = false;
@@ -272,7 +273,7 @@ void SourceTopics::Assign(SourcePartition& partition) {
   if (partition.leader != leader->leader || partition.leader_epoch != leader->leader_epoch) {
     partition.cursor.Withdraw();
     elections_ += partition.leader >= BrokerId{0} ? 1 : 0;
-    partition.trouble_since = std::chrono::steady_clock::now();  // moments wait for the new leader again
+    partition.trouble_since = std::chrono::steady_clock::now();  // restore points wait for the new leader again
   }
   partition.leader = leader->leader;
   partition.leader_epoch = leader->leader_epoch;
@@ -280,7 +281,7 @@ void SourceTopics::Assign(SourcePartition& partition) {
 }
 
 // A refresh visits all partitions. So once an election would have ended, refreshes are 10 s apart for 10,000
-// partitions. Moments and the trouble of other partitions still get theirs at once.
+// partitions. Restore points and the trouble of other partitions still get theirs at once.
 void SourceTopics::AskForLeaderAgain(const SourcePartition& partition) {
   const std::chrono::milliseconds pause = kLeaderlessPausePerPartition * std::ssize(partitions_);
   const bool may_be_election =

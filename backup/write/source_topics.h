@@ -19,7 +19,7 @@
 
 namespace slipstream {
 
-// Shared, because a moment may still wait for a partition whose topic is deleted.
+// Shared, because a restore point may still wait for a partition whose topic is deleted.
 using SourcePartitions = std::map<TopicPartition, std::shared_ptr<SourcePartition>>;
 
 SubscriptionConfig SubscriptionOf(const BackupConfig& config);

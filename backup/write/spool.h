@@ -43,11 +43,11 @@ class Spool {
   }
   void AddEvent(Timestamp time, std::string text) { open_.events.push_back({.time = time, .text = std::move(text)}); }
 
-  // Sends the open parcel to the store. REQUIRES: it and the earlier ones hold all records of `moment`.
-  void Seal(std::optional<Moment> moment = std::nullopt) {
+  // Sends the open parcel to the store. REQUIRES: it and the earlier ones hold all records of `restore_point`.
+  void Seal(std::optional<RestorePoint> restore_point = std::nullopt) {
     for (const SourcePartition* partition : changed_) open_.tails[partition->name] = partition->tail;
     changed_.clear();
-    open_.moment = std::move(moment);
+    open_.restore_point = std::move(restore_point);
     open_.last_branch = last_branch_;
     uploader_.Send(std::exchange(open_, {}));
   }

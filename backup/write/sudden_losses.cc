@@ -11,10 +11,10 @@ struct OffsetSums {
   int64_t starts = 0, offsets = 0;
 };
 
-OffsetSums SumOffsets(const Moment& moment, const std::string& topic) {
+OffsetSums SumOffsets(const RestorePoint& restore_point, const std::string& topic) {
   OffsetSums sums;
-  for (auto each = moment.marks.lower_bound({topic, 0}); each != moment.marks.end() && each->first.topic == topic;
-       ++each) {
+  for (auto each = restore_point.marks.lower_bound({topic, 0});
+       each != restore_point.marks.end() && each->first.topic == topic; ++each) {
     sums.starts += each->second.start.value;
     sums.offsets += each->second.end - each->second.start;
   }
@@ -23,7 +23,7 @@ OffsetSums SumOffsets(const Moment& moment, const std::string& topic) {
 
 }  // namespace
 
-std::vector<SuddenLoss> SuddenLosses::Take(const Moment& before, const Moment& next) {
+std::vector<SuddenLoss> SuddenLosses::Take(const RestorePoint& before, const RestorePoint& next) {
   const int64_t now = next.summary.time.value;
   const auto goes_on = [&](const std::string& topic) {
     const auto old = before.source.topics.find(topic), found = next.source.topics.find(topic);

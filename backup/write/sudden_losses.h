@@ -6,22 +6,22 @@
 #include <string>
 #include <vector>
 
-#include "backup/moment.h"
+#include "backup/restore_point.h"
 
 namespace slipstream {
 
 struct SuddenLoss {
   std::string topic;
   int64_t before = 0, after = 0;  // its offsets
-  Timestamp last_moment;          // that has them all
+  Timestamp last_restore_point;   // that has them all
 };
 
 // Each broker deletes at its own time, so losses within ten minutes count together. Some topics empty themselves all
 // day. So for a day after a loss, another one counts only if it is more than twice as large.
 class SuddenLosses {
  public:
-  // Takes two moments that follow each other. Returns the topics that have lost more than half of their offsets.
-  std::vector<SuddenLoss> Take(const Moment& before, const Moment& next);
+  // Takes two restore points that follow each other. Returns the topics that have lost more than half of their offsets.
+  std::vector<SuddenLoss> Take(const RestorePoint& before, const RestorePoint& next);
 
  private:
   struct Sample {

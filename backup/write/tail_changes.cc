@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "backup/moment_order.h"
+#include "backup/restore_point_order.h"
 #include "fetcher/client/fetched_batches.h"
 
 namespace slipstream {

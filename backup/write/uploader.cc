@@ -58,7 +58,7 @@ Uploader::Uploader(asio::io_context& io, WorkerPool& pool, Catalog& catalog, Ent
       parcel_size_(static_cast<size_t>(spool_bytes)) {
   header_.last_branch = catalog.head().header.last_branch;
   header_.last_state = catalog.LastKnownState();
-  newest_moment_ = catalog.head().moment;
+  newest_restore_point_ = catalog.head().restore_point;
 }
 
 asio::awaitable<absl::Status> Uploader::Begin() {
@@ -114,18 +114,18 @@ asio::awaitable<void> Uploader::Upload(std::shared_ptr<SentParcel> sent, size_t 
   sleep_.Interrupt();
 }
 
-// Returns how many parcels are stored, from the first on and up to one with a moment.
+// Returns how many parcels are stored, from the first on and up to one with a restore point.
 size_t Uploader::ParcelsForEntry() const {
   size_t count = 0;
   while (count < parcels_.size() && parcels_[count]->uploads_left == 0)
-    if (parcels_[count++]->parcel.moment) break;
+    if (parcels_[count++]->parcel.restore_point) break;
   return count;
 }
 
 bool Uploader::EntryIsDue(size_t parcels) const {
   if (finishing_ && (parcels > 0 || parcels_.empty()))
     return true;  // the run may be ended before the others are stored
-  if (parcels > 0 && (parcels_[parcels - 1]->parcel.moment || parcels_named_ < parcels_awaited_)) return true;
+  if (parcels > 0 && (parcels_[parcels - 1]->parcel.restore_point || parcels_named_ < parcels_awaited_)) return true;
   uint64_t bytes = 0;
   for (size_t i = 0; i < parcels; ++i)
     for (const DataObject& object : parcels_[i]->objects) bytes += object.size;
@@ -141,10 +141,10 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
     MoveToEntry(parcel.events, number, entry.events);
     for (auto& [partition, tail] : parcel.tails) entry.tails.insert_or_assign(partition, std::move(tail));
     header_.last_branch = parcel.last_branch;
-    if (!parcel.moment) continue;
-    parcel.moment->summary.entry = number;
-    entry.moments = {parcel.moment->summary};
-    catalog_.head().AddChanges(*parcel.moment, entry);
+    if (!parcel.restore_point) continue;
+    parcel.restore_point->summary.entry = number;
+    entry.restore_points = {parcel.restore_point->summary};
+    catalog_.head().AddChanges(*parcel.restore_point, entry);
   }
   std::erase_if(entry.tails, [this](const auto& change) {
     const auto stored = catalog_.head().tails.find(change.first);
@@ -163,9 +163,9 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
   if (!appended.ok()) co_return appended;
   header_.last_state = catalog_.LastKnownState();
   for (const DataObject& object : entry.objects) named_.push_back({object.name, object.size});
-  if (!entry.moment) co_return appended;
-  newest_moment_ = catalog_.head().moment;
-  ++moments_stored_;
+  if (!entry.restore_point) co_return appended;
+  newest_restore_point_ = catalog_.head().restore_point;
+  ++restore_points_stored_;
   on_change_();
   co_return appended;
 }

@@ -53,9 +53,9 @@ class Uploader {
   size_t memory_bytes() const { return memory_bytes_; }
   std::chrono::nanoseconds stalled_for() const;  // since an entry was due that the store has not taken
   const absl::Status& failure() const { return failure_; }
-  // The newest moment in the store, and how many this run has stored.
-  const std::optional<Moment>& newest_moment() const { return newest_moment_; }
-  int64_t moments_stored() const { return moments_stored_; }
+  // The newest restore point in the store, and how many this run has stored.
+  const std::optional<RestorePoint>& newest_restore_point() const { return newest_restore_point_; }
+  int64_t restore_points_stored() const { return restore_points_stored_; }
   int64_t last_state() const { return header_.last_state; }  // as the next entry names it
 
  private:
@@ -86,10 +86,10 @@ class Uploader {
   ParcelSize parcel_size_;
   size_t memory_bytes_ = 0, uploads_running_ = 0;
   size_t parcels_sent_ = 0, parcels_named_ = 0, parcels_awaited_ = 0;
-  int64_t objects_named_ = 0, moments_stored_ = 0;
+  int64_t objects_named_ = 0, restore_points_stored_ = 0;
   std::chrono::steady_clock::time_point heartbeat_at_;
   std::optional<std::chrono::steady_clock::time_point> appending_since_;
-  std::optional<Moment> newest_moment_;
+  std::optional<RestorePoint> newest_restore_point_;
   std::vector<StoredObject> named_;
   std::optional<ScrubNote> scrub_;
   bool finishing_ = false, wants_state_ = false;

@@ -1,5 +1,5 @@
 // Writes the backup of a cluster whose partitions each got one record in every minute, for `scripts/compare restore`.
-// The catalog is stored by the backup's own code. Topics have ten partitions, and the last moment is now.
+// The catalog is stored by the backup's own code. Topics have ten partitions, and the last restore point is now.
 #include <absl/strings/str_cat.h>
 
 #include <atomic>
@@ -19,22 +19,23 @@ constexpr int64_t kMinuteMs = 60'000;
 constexpr int32_t kPartitionsPerTopic = 10;
 constexpr char kClusterId[] = "AAAAAAAAQACAAAAAAAAAAg";
 
-Moment EmptyCluster(int32_t partitions) {
-  Moment moment;
-  moment.summary = {.partitions = partitions, .last_branch = partitions, .groups = {".*"}};
+RestorePoint EmptyCluster(int32_t partitions) {
+  RestorePoint restore_point;
+  restore_point.summary = {.partitions = partitions, .last_branch = partitions, .groups = {".*"}};
   for (int32_t i = 0; i < partitions; ++i) {
     const TopicPartition name{absl::StrCat("shop.events.", i / kPartitionsPerTopic), i % kPartitionsPerTopic};
-    moment.source.topics[name.topic] = {Uuid::Random(), name.partition + 1, TopicSettings{{"retention.ms", "-1"}}};
-    moment.marks[name] = {.lineage = {.branch = i + 1}, .start = Offset{0}, .end = Offset{0}};
+    restore_point.source.topics[name.topic] = {Uuid::Random(), name.partition + 1,
+                                               TopicSettings{{"retention.ms", "-1"}}};
+    restore_point.marks[name] = {.lineage = {.branch = i + 1}, .start = Offset{0}, .end = Offset{0}};
   }
-  return moment;
+  return restore_point;
 }
 
-absl::Status StoreMinute(Catalog& catalog, const EntryHeader& header, Moment& moment) {
+absl::Status StoreMinute(Catalog& catalog, const EntryHeader& header, RestorePoint& restore_point) {
   CatalogEntry entry{.header = header, .first = header.number};
   DataObject& object = entry.objects.emplace_back();
   std::string bytes;
-  for (auto& [name, mark] : moment.marks) {
+  for (auto& [name, mark] : restore_point.marks) {
     const Offset offset = mark.end;
     mark.end = mark.earlier_end = offset + 1;
     RecordBatchWriter writer({.base_offset = offset});
@@ -42,7 +43,7 @@ absl::Status StoreMinute(Catalog& catalog, const EntryHeader& header, Moment& mo
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::byte> batch, std::move(writer).Finish());
     object.ranges.push_back({name, mark.lineage.branch, offset, mark.end, bytes.size(), batch.size(), Crc32c(batch)});
     absl::StrAppend(&bytes, AsText(batch));
-    entry.tails[name] = {.topic_id = moment.source.topics.at(name.topic).id,
+    entry.tails[name] = {.topic_id = restore_point.source.topics.at(name.topic).id,
                          .lineage = mark.lineage,
                          .end = mark.end,
                          .last_batch = offset,
@@ -53,10 +54,10 @@ absl::Status StoreMinute(Catalog& catalog, const EntryHeader& header, Moment& mo
   bytes += EncodeObjectIndex(object.ranges);
   object.name = DataObjectName(header.writer.id, static_cast<uint64_t>(header.number));
   object.size = bytes.size();
-  object.entry = moment.summary.entry = header.number;
-  moment.summary.time = header.time;
-  entry.moments = {moment.summary};
-  catalog.head().AddChanges(moment, entry);
+  object.entry = restore_point.summary.entry = header.number;
+  restore_point.summary.time = header.time;
+  entry.restore_points = {restore_point.summary};
+  catalog.head().AddChanges(restore_point, entry);
   SLIP_RETURN_IF_ERROR(CreateCatalogObject(catalog.store(), object.name, bytes));
   return catalog.Append(entry);
 }
@@ -65,14 +66,14 @@ absl::Status WriteLongBackup(const std::string& location, int32_t partitions, in
   const std::atomic<bool> never = false;
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenObjectStore(location, {.stop = &never}));
   SLIP_ASSIGN_OR_RETURN(Catalog catalog, Catalog::OpenOrCreate(*store, kClusterId));
-  Moment moment = EmptyCluster(partitions);
+  RestorePoint restore_point = EmptyCluster(partitions);
   EntryHeader header{.time = {TimeOf(*store).value - minutes * kMinuteMs},
                      .cluster_id = kClusterId,
                      .writer = {.first_entry = 1, .id = WriterId(1, 1), .interval_ms = kMinuteMs},
                      .last_branch = partitions};
   for (header.number = 1; header.number <= minutes; ++header.number) {
     header.time.value += kMinuteMs;
-    SLIP_RETURN_IF_ERROR(StoreMinute(catalog, header, moment));
+    SLIP_RETURN_IF_ERROR(StoreMinute(catalog, header, restore_point));
   }
   return absl::OkStatus();
 }

@@ -210,7 +210,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The newest moment that the backup on {{ $labels.instance }} can restore is {{ $value | humanizeDuration }} old
+          summary: The newest restore point of the backup on {{ $labels.instance }} is {{ $value | humanizeDuration }} old
           runbook: "SlipstreamBackupOld in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamBackupIncomplete
@@ -219,7 +219,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The newest moment of the backup on {{ $labels.instance }} lacks records of {{ $value }} partitions
+          summary: The newest restore point of the backup on {{ $labels.instance }} lacks records of {{ $value }} partitions
           runbook: "SlipstreamBackupIncomplete in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamBackupDamaged
@@ -237,5 +237,5 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: More than half of the moments of the backup on {{ $labels.instance }} are deleted within a week
+          summary: More than half of the restore points of the backup on {{ $labels.instance }} are deleted within a week
           runbook: "SlipstreamBackupLosesHistory in /usr/share/doc/slipstream/operate/monitoring.md"

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "backup/moment_order.h"
 #include "backup/object_names.h"
+#include "backup/restore_point_order.h"
 
 namespace slipstream {
 namespace {
@@ -15,16 +15,16 @@ using std::chrono::days;
 using std::chrono::hours;
 using std::chrono::milliseconds;
 
-// A backup in which each moment has a state.
+// A backup in which each restore point has a state.
 class PrunePlanTest : public testing::Test {
  protected:
   void Pass(milliseconds time) { facts_.now.value += time.count(); }
-  // Takes moments, each after a pause.
-  void Run(int moments, milliseconds pause = days(1)) {
-    for (int i = 0; i < moments; ++i) {
+  // Takes restore points, each after a pause.
+  void Run(int restore_points, milliseconds pause = days(1)) {
+    for (int i = 0; i < restore_points; ++i) {
       Pass(pause);
       facts_.states.push_back(++facts_.newest_entry);
-      facts_.moments.push_back({.time = facts_.now, .entry = facts_.newest_entry, .groups = {}});
+      facts_.restore_points.push_back({.time = facts_.now, .entry = facts_.newest_entry, .groups = {}});
     }
   }
   PrunePlan Prune(milliseconds keep, std::optional<milliseconds> grace = std::nullopt) {
@@ -34,14 +34,15 @@ class PrunePlanTest : public testing::Test {
     if (plan.added) facts_.horizons.push_back(*plan.added);
     facts_.oldest_state = plan.oldest_state;
     std::erase_if(facts_.horizons, [&](const Horizon& each) { return each.state <= plan.oldest_state; });
-    std::erase_if(facts_.moments, [&](const MomentSummary& each) { return each.entry < plan.oldest_state; });
+    std::erase_if(facts_.restore_points,
+                  [&](const RestorePointSummary& each) { return each.entry < plan.oldest_state; });
     return plan;
   }
 
-  PruneFacts facts_{.moments = {}, .states = {}, .horizons = {}, .now = {1'800'000'000'000}};
+  PruneFacts facts_{.restore_points = {}, .states = {}, .horizons = {}, .now = {1'800'000'000'000}};
 };
 
-TEST_F(PrunePlanTest, HalfOfTheMomentsGoAfterADay) {
+TEST_F(PrunePlanTest, HalfOfTheRestorePointsGoAfterADay) {
   Run(10);
   EXPECT_EQ(Prune(days(4)).marked, 5u);
   Pass(hours(23));
@@ -63,7 +64,7 @@ TEST_F(PrunePlanTest, MoreThanHalfOfThemWaitAWeek) {
   EXPECT_EQ(Prune(days(2)).deleted, 27u);
 }
 
-TEST_F(PrunePlanTest, NewMomentsDoNotShortenThePromisedWeek) {
+TEST_F(PrunePlanTest, NewRestorePointsDoNotShortenThePromisedWeek) {
   Run(30);
   const Timestamp promised = Prune(days(13)).deletion_at;
   for (Run(1); facts_.now < promised; Run(1)) EXPECT_EQ(Prune(days(13)).deleted, 0u);
@@ -115,10 +116,10 @@ TEST_F(PrunePlanTest, AClockThatWasAheadDeletesNothing) {
   EXPECT_EQ(plan.withdrawn.size(), 1u);
   EXPECT_EQ(plan.deleted + plan.marked, 0u);
   Run(40);
-  EXPECT_EQ(Prune(days(30)).marked, 21u) << "the moment in the future does not stop pruning";
+  EXPECT_EQ(Prune(days(30)).marked, 21u) << "the restore point in the future does not stop pruning";
 }
 
-TEST_F(PrunePlanTest, AMomentFromAClockThatWasBehindIsNotOld) {
+TEST_F(PrunePlanTest, ARestorePointFromAClockThatWasBehindIsNotOld) {
   Run(10);
   Run(1, -days(365));
   EXPECT_EQ(Prune(days(30)).marked, 0u);
@@ -134,21 +135,22 @@ TEST_F(PrunePlanTest, AHorizonFromAClockThatWasBehindIsNotOld) {
   EXPECT_EQ(Prune(days(10)).deleted, 0u);
 }
 
-TEST_F(PrunePlanTest, AtSelectsNoMomentAfterTheClockPassedIt) {
+TEST_F(PrunePlanTest, AtSelectsNoRestorePointAfterTheClockPassedIt) {
   Run(2);
   const Timestamp between{facts_.now.value - 1000};
   Run(1, -days(5));
   Run(1, days(6));
-  EXPECT_EQ(MomentAt(facts_.moments, between, facts_.now)->entry, 1);
-  EXPECT_EQ(MomentAt(facts_.moments, facts_.moments[2].time, facts_.now)->entry, 3);
-  EXPECT_EQ(MomentAt(facts_.moments, Timestamp{facts_.moments[2].time.value + 1}, facts_.now), nullptr);
+  EXPECT_EQ(RestorePointAt(facts_.restore_points, between, facts_.now)->entry, 1);
+  EXPECT_EQ(RestorePointAt(facts_.restore_points, facts_.restore_points[2].time, facts_.now)->entry, 3);
+  EXPECT_EQ(RestorePointAt(facts_.restore_points, Timestamp{facts_.restore_points[2].time.value + 1}, facts_.now),
+            nullptr);
 }
 
-// After one night with a clock that was a year ahead, all later moments had times of the next year.
-TEST(MomentOrder, OnlyASmallStepBackIsSmoothedOver) {
-  EXPECT_EQ(TimeOfNextMoment({1000}, {2000}).value, 2000);
-  EXPECT_EQ(TimeOfNextMoment({5000}, {2000}).value, 5001);
-  EXPECT_EQ(TimeOfNextMoment({3'600'000}, {2000}).value, 2000);
+// After one night with a clock that was a year ahead, all later restore points had times of the next year.
+TEST(RestorePointOrder, OnlyASmallStepBackIsSmoothedOver) {
+  EXPECT_EQ(TimeOfNextRestorePoint({1000}, {2000}).value, 2000);
+  EXPECT_EQ(TimeOfNextRestorePoint({5000}, {2000}).value, 5001);
+  EXPECT_EQ(TimeOfNextRestorePoint({3'600'000}, {2000}).value, 2000);
 }
 
 TEST(ObjectNames, OnlyTheExactFormIsOurs) {

@@ -186,7 +186,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
         backup = self.start(*self.backup_args("--http", "127.0.0.1:0"))
         address = backup.wait_for_output(r"status on (http://\S+/)")[1]
         wait_until(lambda: self.last_progress(backup, "newest_moment"), lambda: f"a moment of {backup}")
-        self.assertRegex(self.check(EXIT_DONE, "status", "--http", address).stdout, r"newest moment to restore: \S+, \d+ s old")
+        self.assertRegex(self.check(EXIT_DONE, "status", "--http", address).stdout, r"newest restore point: \S+, \d+ s old")
         with urllib.request.urlopen(f"{address}metrics", timeout=30) as response:
             self.assertRegex(response.read().decode(), r"\nslipstream_backup_age_seconds [\d.]+\n")
         self.produce("orders", "the last one")

@@ -82,6 +82,6 @@ class DamageTest(RestoreTestCase):
         self.produce("orders", "a")
         self.back_up()
         for command in (("restore", self.location, "--check"), ("verify", self.location, f"kafka://{self.address}/.*")):
-            self.assertRegex(self.check(EXIT_DONE, *command, "--max-age", "1h").stdout, r"the newest moment is \d+ s old")
+            self.assertRegex(self.check(EXIT_DONE, *command, "--max-age", "1h").stdout, r"the newest restore point is \d+ s old")
             self.assert_one_line(EXIT_DIVERGENCE, ["--max-age is 1ms"], *command, "--max-age", "1ms")
             self.assert_one_line(EXIT_USAGE, ["--max-age", "unit"], *command, "--max-age", "7")

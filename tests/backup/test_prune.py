@@ -68,9 +68,9 @@ class PruneTest(LeaderBackupTestCase):
         self.pass_days(1)
         gone = self.listed()[1]
         said = self.check(EXIT_DONE, "backup", "prune", self.location, "--keep", "5d").stdout
-        self.assertRegex(said, r"deleted 1 objects, .*, and 2 of 6 moments: \d{4}-.* to \d{4}-")
+        self.assertRegex(said, r"deleted 1 objects, .*, and 2 of 6 restore points: \d{4}-.* to \d{4}-")
         self.assertEqual((self.listed("marked"), len(self.objects("data"))), ([False] * 4, 5))
-        self.assert_one_line(EXIT_CANNOT_START, ["no moment at or before"], "restore", self.location, "--check", "--at", gone)
+        self.assert_one_line(EXIT_CANNOT_START, ["no restore point at or before"], "restore", self.location, "--check", "--at", gone)
         self.assert_all_restore()
         self.assertIn(": identical", self.check(EXIT_DONE, "verify", self.location, f"kafka://{self.address}/.*", "--records").stdout)
 
@@ -107,7 +107,7 @@ class PruneTest(LeaderBackupTestCase):
         def night():
             return self.check(EXIT_DONE, *self.backup_args("--until", "caught-up", "--quiet", "--keep", "1h")).stderr
 
-        self.assertRegex(night(), r"prune marked 5 objects, .*, and 5 of 7 moments: .*\n.*--keep 1h deletes more than half.*waits a week")
+        self.assertRegex(night(), r"prune marked 5 objects, .*, and 5 of 7 restore points: .*\n.*--keep 1h deletes more than half.*waits a week")
         self.pass_days(6.9)
         self.assertIn("waits a week", night())
         self.assertEqual(len(self.listed()), 8)

@@ -84,7 +84,7 @@ class RestoreToClusterTest(RestoreTestCase):
         again = self.into_cluster("--rename", "orders=old")
         self.assertIn("resuming an earlier run", again.stdout)
         self.assertIn("get no newer records", again.stderr)
-        self.assertIn("another moment", self.into_cluster("--rename", "orders=old", "--at", newest, expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("another restore point", self.into_cluster("--rename", "orders=old", "--at", newest, expected=EXIT_CANNOT_START).stderr)
         self.assertEqual(self.consume("old"), ["a"])
 
     def test_a_restore_resumes_once_the_object_is_whole_again(self):

@@ -42,7 +42,7 @@ class ResumeTest(RestoreTestCase):
         self.produce("orders", *numbered("sunday"))
         sunday, expected = self.back_up(), read_log(self.home / "source" / "orders-0")
         self.break_off_at(next(path for path in self.back_up_three_days() if b"wednesday" in path.read_bytes()))
-        self.assertIn("unfinished restore of another moment", self.into_log_dir("--at", sunday).stderr)
+        self.assertIn("unfinished restore of another restore point", self.into_log_dir("--at", sunday).stderr)
         self.assertEqual(read_log(self.restored / "orders-0"), expected)
 
     def test_topics_that_are_not_chosen_any_more_go(self):

@@ -97,7 +97,7 @@ class BackupTest(S3BackupTestCase):
     def test_the_backup_was_identical_to_the_source(self):
         self.assertEqual(self.verified.process.returncode, EXIT_DONE, str(self.verified))
         self.assertRegex(self.verified.stdout,
-                         r"downloading [\d.]+ MB in \d+ requests\nthe newest moment is .+ old\ncompared 16 partitions.*: identical")
+                         r"downloading [\d.]+ MB in \d+ requests\nthe newest restore point is .+ old\ncompared 16 partitions.*: identical")
 
     def test_each_moment_begins_a_new_cluster(self):
         new = self.new_cluster("new")

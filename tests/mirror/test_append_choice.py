@@ -129,7 +129,7 @@ class PlanTest(AppendTestCase):
         self.create_again()
         self.assertIn("30 records of the topic as it was at", self.append("--dry-run").stdout)
         plan = self.append("--dry-run", "--from-offset", 0).stdout
-        newest = re.search(r"^moment (.*): 1 topic", plan, re.MULTILINE)[1]
+        newest = re.search(r"^restore point (.*): 1 topic", plan, re.MULTILINE)[1]
         self.assertRegex(plan, f"30 records that the topic had between .* and {re.escape(newest)}")
 
     def back_up_without_orders(self):

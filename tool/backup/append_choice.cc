@@ -15,8 +15,8 @@
 namespace slipstream {
 namespace {
 
-// After a new copy or a truncation a moment may not know the branches of older records.
-bool KnowsRecordsOf(const TopicAtMoment& newer, const TopicAtMoment& older) {
+// After a new copy or a truncation a restore point may not know the branches of older records.
+bool KnowsRecordsOf(const TopicAtRestorePoint& newer, const TopicAtRestorePoint& older) {
   return std::ranges::all_of(older.marks, [&](const auto& each) {
     const Lineage& lineage = each.second.lineage;
     const BranchId oldest = lineage.ancestors.empty() ? lineage.branch : lineage.ancestors.front().branch;
@@ -60,39 +60,39 @@ class AppendChooser {
   using Searched = absl::StatusOr<std::optional<Found>>;
 
   // Returns true if the ids tell which of its records the target lacks.
-  bool CanTell(const TopicAtMoment& then) const {
+  bool CanTell(const TopicAtRestorePoint& then) const {
     return request_.IsSameTopic(&then) || (request_.HasIdsOfTarget(then) && !earlier_.has_unknown_restore);
   }
 
   AppendSpan NotedSpan() const {
-    const MomentSummary *const moment = request_.backup.FindPoint(earlier_.noted->point),
-                               *since = request_.backup.FindPoint(earlier_.noted->append->since);
-    return {request_.IndexOf(since != nullptr ? since : moment), request_.IndexOf(moment)};
+    const RestorePointSummary *const restore_point = request_.backup.FindPoint(earlier_.noted->point),
+                                     *since = request_.backup.FindPoint(earlier_.noted->append->since);
+    return {request_.IndexOf(since != nullptr ? since : restore_point), request_.IndexOf(restore_point)};
   }
 
-  // Returns true if an earlier run of this command could have chosen the moment's records, and has not.
-  bool WasPassedOver(size_t moment) const {
+  // Returns true if an earlier run of this command could have chosen the restore point's records, and has not.
+  bool WasPassedOver(size_t restore_point) const {
     if (earlier_.noted == nullptr) return false;
-    const MomentSummary* const since = request_.backup.FindPoint(earlier_.noted->append->since);
-    return since != nullptr && moment < request_.IndexOf(since);
+    const RestorePointSummary* const since = request_.backup.FindPoint(earlier_.noted->append->since);
+    return since != nullptr && restore_point < request_.IndexOf(since);
   }
 
   Searched Search() {
-    // "2h ago" would choose another moment now.
-    if (earlier_.noted != nullptr && !flags_.at.empty()) return SearchLife(NotedSpan().moment);
-    const MomentSummary* const at = request_.backup.Choose(flags_.at);
+    // "2h ago" would choose another restore point now.
+    if (earlier_.noted != nullptr && !flags_.at.empty()) return SearchLife(NotedSpan().restore_point);
+    const RestorePointSummary* const at = request_.backup.Choose(flags_.at);
     if (at == nullptr) return request_.backup.Plan(flags_.at, AnyPartition).status();  // which says why
     SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
-                          request_.moments.FindLastWith(request_.topic, request_.IndexOf(at) + 1));
+                          request_.restore_points.FindLastWith(request_.topic, request_.IndexOf(at) + 1));
     if (!last || (!flags_.at.empty() && *last != request_.IndexOf(at))) {
       choice_.remarks.push_back(absl::StrCat("the backup has no topic ", request_.topic,
                                              flags_.at.empty() ? "" : " at that time",
                                              last ? "; it is last in " + request_.AtFlagOf(*last) : ""));
       return std::nullopt;
     }
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(*last));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(*last));
     const bool has_one_life = !flags_.at.empty() || !CanTell(*newest);
-    if (has_one_life) return SearchLife(earlier_.noted != nullptr ? NotedSpan().moment : *last);
+    if (has_one_life) return SearchLife(earlier_.noted != nullptr ? NotedSpan().restore_point : *last);
     while (last && !WasPassedOver(*last)) {
       SLIP_ASSIGN_OR_RETURN(std::optional<Found> found, SearchLife(*last));
       if (found) return found;
@@ -101,16 +101,16 @@ class AppendChooser {
     return std::nullopt;
   }
 
-  // Searches the life of this moment, which is the newest one to use.
+  // Searches the life of this restore point, which is the newest one to use.
   Searched SearchLife(size_t last) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(last));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(last));
     if (!CanTell(*newest) && !has_range_) return earlier_.noted != nullptr ? Searched(std::nullopt) : AskForRange();
-    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastMomentWithSome(last));
-    const bool is_one_moment = !flags_.at.empty() && !has_range_;
-    if (!since || WasPassedOver(*since) || (is_one_moment && *since != last)) return std::nullopt;
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(*since));
+    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastRestorePointWithSome(last));
+    const bool is_one_restore_point = !flags_.at.empty() && !has_range_;
+    if (!since || WasPassedOver(*since) || (is_one_restore_point && *since != last)) return std::nullopt;
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(*since));
     AppendSpan span{*since, KnowsRecordsOf(*newest, *then) ? last : *since};
-    if (!is_one_moment) SLIP_RETURN_IF_ERROR(ReachBack(span));
+    if (!is_one_restore_point) SLIP_RETURN_IF_ERROR(ReachBack(span));
     SLIP_ASSIGN_OR_RETURN(Found found, Take(span));
     if (CountOffsetsOf(found.records) == 0) return std::nullopt;
     return std::optional(std::move(found));
@@ -125,24 +125,24 @@ class AppendChooser {
 
   // A range reaches back through the whole life. Without one, the records begin with the last accident.
   absl::Status ReachBack(AppendSpan& span) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(span.moment));
-    const auto is_out_of_reach = [&](const TopicAtMoment* each) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(span.restore_point));
+    const auto is_out_of_reach = [&](const TopicAtRestorePoint* each) {
       return each == nullptr || each->described.id != newest->described.id || !KnowsRecordsOf(*newest, *each);
     };
     SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before,
-                          request_.moments.FindLast(request_.topic, span.since, is_out_of_reach));
+                          request_.restore_points.FindLast(request_.topic, span.since, is_out_of_reach));
     span.first = before ? *before + 1 : 0;
     if (has_range_) {
       span.since = *span.first;
       return absl::OkStatus();
     }
-    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.moment));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.restore_point));
     SLIP_ASSIGN_OR_RETURN(const LastAccident accident,
-                          FindLastAccident(request_, *lacking, {*span.first, span.since, span.moment}));
+                          FindLastAccident(request_, *lacking, {*span.first, span.since, span.restore_point}));
     span.since = accident.since;
     span.are_older_expired = accident.older_kept == 0;
     if (accident.older_kept == 0 || flags_.takes_last_deletion) return absl::OkStatus();
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, request_.At(span.since));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const since, request_.At(span.since));
     return absl::FailedPreconditionError(absl::StrCat(
         "topic ", request_.topic, " lacks up to ",
         Counted(CountOffsetsOf(RecordsSince(*lacking, *since)), "record", "records"), " of its last deletion, and ",
@@ -152,9 +152,9 @@ class AppendChooser {
 
   // Leaves out the partitions for which an earlier run of this command has decided.
   absl::StatusOr<Found> Take(AppendSpan span) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, request_.At(span.since));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(span.moment));
-    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.moment));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const since, request_.At(span.since));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(span.restore_point));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span.restore_point));
     Found found{span, RecordsSince(*lacking, *since)};
     std::erase_if(found.records, [&](const auto& each) { return choice_.checkpoints.contains(AtTarget(each.first)); });
     if (flags_.from_time.empty() && flags_.to_time.empty()) return found;
@@ -167,7 +167,7 @@ class AppendChooser {
     }
     if (!ranges.empty()) {
       SLIP_ASSIGN_OR_RETURN(
-          ranges, LimitByTimeFlags(request_.backup, request_.SummaryOf(span.moment), std::move(ranges), flags_));
+          ranges, LimitByTimeFlags(request_.backup, request_.SummaryOf(span.restore_point), std::move(ranges), flags_));
     }
     ranges.merge(kept);
     for (const auto& [name, range] : ranges) found.records[name] = found.records[name].Within(range);
@@ -175,7 +175,7 @@ class AppendChooser {
   }
 
   // A time such as "2h ago" keeps its meaning for a repeated command, until the topic deletes more of that life.
-  std::optional<OffsetRange> FindNotedTimes(const TopicPartition& name, const TopicAtMoment& then) const {
+  std::optional<OffsetRange> FindNotedTimes(const TopicPartition& name, const TopicAtRestorePoint& then) const {
     const auto own = earlier_.own_checkpoints.find(AtTarget(name));
     if (own == earlier_.own_checkpoints.end() || own->second.append->life != request_.LifeOf(then)) return std::nullopt;
     if (request_.IsSameTopic(&then) && own->second.append->log_start != LogStartInUse(name)) return std::nullopt;
@@ -189,20 +189,21 @@ class AppendChooser {
   }
 
   absl::Status Note(Found& found) {
-    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> warnings,
-                          KeepOnePlace(request_, earlier_, stored_checkpoints_, found.span.moment, found.records));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(found.span.moment));
-    choice_.moment = &request_.SummaryOf(found.span.moment);
+    SLIP_ASSIGN_OR_RETURN(
+        const std::vector<std::string> warnings,
+        KeepOnePlace(request_, earlier_, stored_checkpoints_, found.span.restore_point, found.records));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(found.span.restore_point));
+    choice_.restore_point = &request_.SummaryOf(found.span.restore_point);
     choice_.since = &request_.SummaryOf(found.span.since);
     choice_.is_same_topic = request_.IsSameTopic(then);
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const since, request_.At(found.span.since));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const since, request_.At(found.span.since));
     if (choice_.is_same_topic) choice_.marks_since = since->marks;
     choice_.described = then->described;
     for (const auto& [name, records] : found.records) {
       const TopicPartition to = AtTarget(name);
       const Offset end = lacking_.EndOf(*then, name.partition);
       RestoreCheckpoint& checkpoint = choice_.checkpoints[to];
-      checkpoint.point = request_.backup.NameOfPoint(*choice_.moment);
+      checkpoint.point = request_.backup.NameOfPoint(*choice_.restore_point);
       checkpoint.source_topic = request_.topic;
       checkpoint.target_topic_id = request_.in_use.id;
       checkpoint.range_flags = request_.Words();

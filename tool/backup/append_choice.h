@@ -14,8 +14,8 @@
 namespace slipstream {
 
 struct AppendChoice {
-  const MomentSummary* moment = nullptr;  // has their ends and transactions; nullptr: there is nothing to append
-  const MomentSummary* since = nullptr;   // has their starts. It is an earlier one if the topic itself has deleted them
+  const RestorePointSummary* restore_point = nullptr;  // has their ends and transactions; nullptr: no records
+  const RestorePointSummary* since = nullptr;          // has their starts; earlier if the topic has deleted them
   bool is_same_topic = false;
   std::map<int32_t, PartitionMark> marks_since;  // those of `since`, if it is the same topic
   DescribedTopic described;

@@ -15,7 +15,7 @@ namespace {
 class AppendRemarker {
  public:
   AppendRemarker(const AppendRequest& request, const EarlierWrites& earlier, LackingRecords& lacking,
-                 const AppendSpan& span, const TopicAtMoment& then)
+                 const AppendSpan& span, const TopicAtRestorePoint& then)
       : request_(request),
         earlier_(earlier),
         lacking_(lacking),
@@ -27,7 +27,7 @@ class AppendRemarker {
 
   absl::StatusOr<std::vector<std::string>> Remark() {
     if (span_.since < request_.backup.history.marked)
-      Say("the moment is marked for deletion; to keep it, prune with a longer --keep first");
+      Say("the restore point is marked for deletion; to keep it, prune with a longer --keep first");
     SLIP_RETURN_IF_ERROR(RemarkOnOlder());
     SLIP_RETURN_IF_ERROR(RemarkOnLater());
     SLIP_RETURN_IF_ERROR(RemarkOnEarlierLife());
@@ -54,11 +54,11 @@ class AppendRemarker {
   }
 
   absl::Status RemarkOnOlder() {
-    SLIP_ASSIGN_OR_RETURN(const size_t oldest, request_.FindFirstOfLife(span_.moment));
-    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span_.moment));
+    SLIP_ASSIGN_OR_RETURN(const size_t oldest, request_.FindFirstOfLife(span_.restore_point));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(span_.restore_point));
     const auto count_between = [&](size_t from, size_t to) -> absl::StatusOr<int64_t> {
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const older, request_.At(from));
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newer, request_.At(to));
+      SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const older, request_.At(from));
+      SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newer, request_.At(to));
       return CountOffsetsOf(RecordsBefore(RecordsSince(*lacking, *older), *newer));
     };
     const size_t first = span_.first.value_or(oldest);
@@ -67,11 +67,12 @@ class AppendRemarker {
       Say("topic ", topic_, " also lacks up to ", Counted(older, "older record", "older records"),
           span_.are_older_expired ? ", as its retention explains; to append them too, raise it and give "
                                   : "; to append them too, give ",
-          is_same_topic_ ? "" : request_.AtFlagOf(span_.moment) + " ", "--from-offset 0");
+          is_same_topic_ ? "" : request_.AtFlagOf(span_.restore_point) + " ", "--from-offset 0");
     SLIP_ASSIGN_OR_RETURN(const int64_t out_of_reach, count_between(oldest, first));
     if (out_of_reach > 0)
       Say("topic ", topic_, " also lacks up to ", Counted(out_of_reach, "record", "records"),
-          " that only older moments have; to append them too, give ", request_.AtFlagOf(first - 1), " --from-offset 0");
+          " that only older restore points have; to append them too, give ", request_.AtFlagOf(first - 1),
+          " --from-offset 0");
     return absl::OkStatus();
   }
 
@@ -87,17 +88,17 @@ class AppendRemarker {
       if (is_same_topic_ && request_.IsChosen(number) && then_.marks.contains(number))
         later += std::max<int64_t>(log.start - then_.marks.at(number).end, 0);
     if (later > 0)
-      Say("topic ", topic_, " has also deleted ", later, " later offsets, which this moment does not have");
-    return has_range_ && request_.flags.at.empty() ? absl::OkStatus() : RemarkOnLaterMoments();
+      Say("topic ", topic_, " has also deleted ", later, " later offsets, which this restore point does not have");
+    return has_range_ && request_.flags.at.empty() ? absl::OkStatus() : RemarkOnLaterRestorePoints();
   }
 
-  absl::Status RemarkOnLaterMoments() {
+  absl::Status RemarkOnLaterRestorePoints() {
     SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
-                          request_.moments.FindLastWith(topic_, request_.backup.history.moments.size()));
-    while (last && *last > span_.moment) {
+                          request_.restore_points.FindLastWith(topic_, request_.backup.history.restore_points.size()));
+    while (last && *last > span_.restore_point) {
       SLIP_ASSIGN_OR_RETURN(const bool has_some, HasLaterLacking(*last));
       if (has_some) {
-        Say("later moments have further records that topic ", topic_, " lacks; to append them too, ",
+        Say("later restore points have further records that topic ", topic_, " lacks; to append them too, ",
             Resumes() ? "finish this append and then " : "",
             request_.flags.at.empty() ? "give " + request_.AtFlagOf(*last) + " --from-offset 0" : "leave out --at");
         break;
@@ -108,9 +109,9 @@ class AppendRemarker {
   }
 
   absl::StatusOr<bool> HasLaterLacking(size_t last) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(last));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(last));
     if (newest->described.id != then_.described.id) {
-      SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastMomentWithSome(last));
+      SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastRestorePointWithSome(last));
       return since.has_value();
     }
     SLIP_ASSIGN_OR_RETURN(const RecordSets lacking, FindLackingInBackup(last));
@@ -122,15 +123,16 @@ class AppendRemarker {
   // Leaves out the records that were deleted before the backup took up the topic, or took it up again.
   absl::StatusOr<RecordSets> FindLackingInBackup(size_t last) {
     SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(last));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, request_.At(first));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, request_.At(first));
     SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, lacking_.At(last));
     return RecordsSince(*lacking, *oldest);
   }
 
-  // The backup has left out the topic after moment `last`, and has taken it up again. Returns true after a remark.
+  // The backup has left out the topic after restore point `last`, and has taken it up again.
+  // Returns true after a remark.
   absl::StatusOr<bool> RemarkOnPause(size_t last) {
-    SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(span_.moment));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const resumed, request_.At(first));
+    SLIP_ASSIGN_OR_RETURN(const size_t first, request_.FindFirstOfLife(span_.restore_point));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const resumed, request_.At(first));
     SLIP_ASSIGN_OR_RETURN(const RecordSets lacking, FindLackingInBackup(last));
     const int64_t count = CountOffsetsOf(RecordsBefore(lacking, *resumed));
     if (count > 0)
@@ -141,16 +143,16 @@ class AppendRemarker {
   }
 
   absl::Status RemarkOnEarlierLife() {
-    for (std::optional<size_t> last = span_.moment;;) {
+    for (std::optional<size_t> last = span_.restore_point;;) {
       SLIP_ASSIGN_OR_RETURN(last, request_.FindEarlierLife(*last));
       if (!last) return absl::OkStatus();
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const earlier, request_.At(*last));
+      SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const earlier, request_.At(*last));
       if (!earlier->described.id.IsZero() && earlier->described.id == then_.described.id) {
         SLIP_ASSIGN_OR_RETURN(const bool has_remarked, RemarkOnPause(*last));
         if (has_remarked) return absl::OkStatus();
         continue;
       }
-      SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastMomentWithSome(*last));
+      SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastRestorePointWithSome(*last));
       if (!since) continue;
       const bool needs_range = since != last || !request_.HasIdsOfTarget(then_) || earlier_.has_unknown_restore;
       Say(is_same_topic_ ? "an" : "an even", " earlier topic ", topic_, " is last in ", request_.AtFlagOf(*last),
@@ -165,7 +167,7 @@ class AppendRemarker {
   const EarlierWrites& earlier_;
   LackingRecords& lacking_;
   const AppendSpan& span_;
-  const TopicAtMoment& then_;  // at span_.moment
+  const TopicAtRestorePoint& then_;  // at span_.restore_point
   const std::string& topic_;
   const bool has_range_, is_same_topic_;
   std::vector<std::string> remarks_;
@@ -175,7 +177,7 @@ class AppendRemarker {
 
 absl::StatusOr<std::vector<std::string>> RemarkOnAppend(const AppendRequest& request, const EarlierWrites& earlier,
                                                         LackingRecords& lacking, const AppendSpan& span) {
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request.At(span.moment));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request.At(span.restore_point));
   return AppendRemarker(request, earlier, lacking, span, *then).Remark();
 }
 

@@ -11,10 +11,10 @@
 
 namespace slipstream {
 
-// The moments of an append.
+// The restore points of an append.
 struct AppendSpan {
-  size_t since = 0, moment = 0;                // as in AppendChoice
-  std::optional<size_t> first = std::nullopt;  // the oldest one whose records `moment` can read, if that was looked up
+  size_t since = 0, restore_point = 0;         // as in AppendChoice
+  std::optional<size_t> first = std::nullopt;  // the oldest one whose records `restore_point` can read, if known
   bool are_older_expired = false;  // the topic's retention explains what was deleted from `first` to `since`
 };
 

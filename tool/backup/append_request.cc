@@ -24,51 +24,51 @@ bool AppendRequest::IsChosen(int32_t partition) const {
   return flags.partitions.empty() || std::ranges::count(flags.partitions, partition) > 0;
 }
 
-bool AppendRequest::HasIdsOfTarget(const TopicAtMoment& then) const {
+bool AppendRequest::HasIdsOfTarget(const TopicAtRestorePoint& then) const {
   return backup.catalog.head().header.cluster_id == target.metadata().cluster_id && topic == in_use.name &&
          !then.described.id.IsZero() && !in_use.id.IsZero();
 }
 
-bool AppendRequest::IsSameTopic(const TopicAtMoment* then) const {
+bool AppendRequest::IsSameTopic(const TopicAtRestorePoint* then) const {
   return then != nullptr && HasIdsOfTarget(*then) && then->described.id == in_use.id;
 }
 
-std::string AppendRequest::LifeOf(const TopicAtMoment& then) const {
+std::string AppendRequest::LifeOf(const TopicAtRestorePoint& then) const {
   return then.described.id.IsZero() ? absl::StrCat(Printable(backup.catalog.head().header.cluster_id), "/", topic)
                                     : then.described.id.ToString();
 }
 
-size_t AppendRequest::IndexOf(const MomentSummary* moment) const {
-  return static_cast<size_t>(moment - backup.history.moments.data());
+size_t AppendRequest::IndexOf(const RestorePointSummary* restore_point) const {
+  return static_cast<size_t>(restore_point - backup.history.restore_points.data());
 }
 
-std::string AppendRequest::AtFlagOf(size_t moment) const {
-  return absl::StrCat("--at '", FormatMomentTime(SummaryOf(moment).time), "'");
+std::string AppendRequest::AtFlagOf(size_t restore_point) const {
+  return absl::StrCat("--at '", FormatMomentTime(SummaryOf(restore_point).time), "'");
 }
 
-absl::StatusOr<const TopicAtMoment*> AppendRequest::At(size_t moment) const {
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, moments.At(topic, moment));
-  if (then == nullptr) return absl::DataLossError("the catalog has lost a topic of a moment");
+absl::StatusOr<const TopicAtRestorePoint*> AppendRequest::At(size_t restore_point) const {
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, restore_points.At(topic, restore_point));
+  if (then == nullptr) return absl::DataLossError("the catalog has lost a topic of a restore point");
   return then;
 }
 
-absl::StatusOr<size_t> AppendRequest::FindFirstOfLife(size_t moment) const {
-  SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before, moments.FindBeforeLife(topic, moment));
+absl::StatusOr<size_t> AppendRequest::FindFirstOfLife(size_t restore_point) const {
+  SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before, restore_points.FindBeforeLife(topic, restore_point));
   return before ? *before + 1 : 0;
 }
 
-TopicMoments::Found AppendRequest::FindEarlierLife(size_t moment) const {
-  SLIP_ASSIGN_OR_RETURN(const size_t first, FindFirstOfLife(moment));
-  return moments.FindLastWith(topic, first);
+TopicRestorePoints::Found AppendRequest::FindEarlierLife(size_t restore_point) const {
+  SLIP_ASSIGN_OR_RETURN(const size_t first, FindFirstOfLife(restore_point));
+  return restore_points.FindLastWith(topic, first);
 }
 
-absl::StatusOr<RecordSets> AppendRequest::FindStoredOffsets(size_t moment) const {
-  SLIP_ASSIGN_OR_RETURN(const size_t first, FindFirstOfLife(moment));
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const oldest, At(first));
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, At(moment));
+absl::StatusOr<RecordSets> AppendRequest::FindStoredOffsets(size_t restore_point) const {
+  SLIP_ASSIGN_OR_RETURN(const size_t first, FindFirstOfLife(restore_point));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, At(first));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, At(restore_point));
   PartitionRanges ranges;
   for (const auto& [number, mark] : newest->marks) ranges[{topic, number}] = {LogStartAt(*oldest, number), mark.end};
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, SummaryOf(moment), ranges));
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, SummaryOf(restore_point), ranges));
   RecordSets stored;
   for (const auto& [name, range] : ranges) {
     RecordSet& records = stored[name] = RecordSet(range);

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "backup/topic_moments.h"
+#include "backup/topic_restore_points.h"
 #include "fetcher/client/record_set.h"
 #include "mirror/restore/topic_in_use.h"
 #include "tool/backup/opened_backup.h"
@@ -14,10 +14,10 @@
 
 namespace slipstream {
 
-// A moment is named by its index, as in TopicMoments. A topic that is created again begins another life.
+// A restore point is named by its index, as in TopicRestorePoints. A topic that is created again begins another life.
 struct AppendRequest {
   const OpenedBackup& backup;
-  TopicMoments& moments;
+  TopicRestorePoints& restore_points;
   const RestoreTarget& target;  // has read its appends
   const std::string& topic;     // its name in the backup
   const TopicInUse& in_use;
@@ -28,24 +28,26 @@ struct AppendRequest {
   bool IsChosen(int32_t partition) const;
 
   // Returns true if the ids tell whether this is the target's topic or an earlier life of it.
-  bool HasIdsOfTarget(const TopicAtMoment& then) const;
-  bool IsSameTopic(const TopicAtMoment* then) const;
-  std::string LifeOf(const TopicAtMoment& then) const;  // as in NotedWrite
+  bool HasIdsOfTarget(const TopicAtRestorePoint& then) const;
+  bool IsSameTopic(const TopicAtRestorePoint* then) const;
+  std::string LifeOf(const TopicAtRestorePoint& then) const;  // as in NotedWrite
 
-  const MomentSummary& SummaryOf(size_t moment) const { return backup.history.moments[moment]; }
-  size_t IndexOf(const MomentSummary* moment) const;
-  std::string AtFlagOf(size_t moment) const;
-  // kDataLoss: the moment lacks the topic.
-  absl::StatusOr<const TopicAtMoment*> At(size_t moment) const;
-  absl::StatusOr<size_t> FindFirstOfLife(size_t moment) const;
-  // Returns the last moment of the life before that of this moment.
-  TopicMoments::Found FindEarlierLife(size_t moment) const;
-  // Returns the offsets that the backup has of this moment's life, up to the moment and without the gaps.
-  absl::StatusOr<RecordSets> FindStoredOffsets(size_t moment) const;
+  const RestorePointSummary& SummaryOf(size_t restore_point) const {
+    return backup.history.restore_points[restore_point];
+  }
+  size_t IndexOf(const RestorePointSummary* restore_point) const;
+  std::string AtFlagOf(size_t restore_point) const;
+  // kDataLoss: the restore point lacks the topic.
+  absl::StatusOr<const TopicAtRestorePoint*> At(size_t restore_point) const;
+  absl::StatusOr<size_t> FindFirstOfLife(size_t restore_point) const;
+  // Returns the last restore point of the life before that of this restore point.
+  TopicRestorePoints::Found FindEarlierLife(size_t restore_point) const;
+  // Returns the offsets that the backup has of this restore point's life, up to the restore point and without the gaps.
+  absl::StatusOr<RecordSets> FindStoredOffsets(size_t restore_point) const;
 };
 
 // Returns 0 for a partition that was added later.
-inline Offset LogStartAt(const TopicAtMoment& then, int32_t partition) {
+inline Offset LogStartAt(const TopicAtRestorePoint& then, int32_t partition) {
   return then.marks.contains(partition) ? then.marks.at(partition).start : Offset{0};
 }
 

@@ -70,7 +70,8 @@ class BackupRun {
     std::vector<LaggingPartition> lagging;
     for (const PartitionStatus& each : status_.Status().partitions)
       if (each.lag != 0) lagging.push_back({each.partition.ToString(), each.lag, std::string(each.state)});
-    if (lagging.empty() && backup_.started()) lagging.push_back({"storing the moment", std::nullopt, "not done"});
+    if (lagging.empty() && backup_.started())
+      lagging.push_back({"storing the restore point", std::nullopt, "not done"});
     timed_out_ = NotCaughtUp(settings_.run.timeout, std::move(lagging));
     backup_.Stop();
   }
@@ -80,7 +81,7 @@ class BackupRun {
     if (progress_.prints_json()) PrintJsonLine(PruneToJson(pruned, "prune", /*dry_run=*/false));
     for (const std::string& line : DescribePrune(pruned, /*dry_run=*/false))
       PrintLogLine({.text = absl::StrCat("prune ", line), .level = LogLevel::kInfo});
-    WarnOfHeldMoments(pruned);
+    WarnOfHeldRestorePoints(pruned);
   }
 
   const BackupSettings& settings_;

@@ -1,4 +1,4 @@
-// `slipstream backup`: copies a cluster into object storage, with a moment to restore every minute.
+// `slipstream backup`: copies a cluster into object storage, with a restore point every minute.
 #pragma once
 
 #include <absl/status/status.h>

@@ -26,8 +26,8 @@ absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
   const std::string& location = backup.store->location();
-  if (backup.history.moments.empty())
-    return WithExitCode(absl::NotFoundError(location + " has no moment yet: the backup has not caught up once"),
+  if (backup.history.restore_points.empty())
+    return WithExitCode(absl::NotFoundError(location + " has no restore point yet: the backup has not caught up once"),
                         ExitCode::kCannotStart);
   const bool is_json = flags.format == "json";
   const absl::Status is_recent = backup.ReportAge(age_max, is_json);
@@ -43,24 +43,26 @@ absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const
                    {"bytes", damage.read_bytes},
                    {"archived", damage.archived},
                    {"damaged_objects", damage.objects.size()},
-                   {"moments_damaged", damage.moments.size()}});
+                   {"moments_damaged", damage.restore_points.size()}});
   else
     PrintTo(stdout, "scrubbed: {} in {}{}\n", HumanBytes(static_cast<double>(damage.read_bytes)),
             Counted(damage.read_objects, "object", "objects"),
             damage.archived > 0 ? absl::StrCat("; ", damage.archived, " more are archived, and were not read") : "");
   if (damage.objects.empty()) return is_recent;
-  return WithExitCode(DamageAsError(location, damage.objects, damage.moments.size()), ExitCode::kDivergence);
+  return WithExitCode(DamageAsError(location, damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
 }
 
-std::string AdviseWholeMoment(const OpenedBackup& backup, const MomentSummary& spoiled) {
+std::string AdviseWholeRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {
   const absl::StatusOr<BackupDamage> damage =
       FindDamage(backup.catalog, {.known = backup.catalog.head().scrub.damaged});
-  const MomentSummary* whole = nullptr;
-  for (const MomentSummary& moment : backup.history.moments)
-    if (damage.ok() && moment.entry < spoiled.entry && moment.partitions_lacking == 0 &&
-        !damage->moments.contains(moment.entry))
-      whole = &moment;
-  return whole == nullptr ? "" : absl::StrCat(". The last whole moment is --at '", FormatMomentTime(whole->time), "'");
+  const RestorePointSummary* whole = nullptr;
+  for (const RestorePointSummary& restore_point : backup.history.restore_points)
+    if (damage.ok() && restore_point.entry < spoiled.entry && restore_point.partitions_lacking == 0 &&
+        !damage->restore_points.contains(restore_point.entry))
+      whole = &restore_point;
+  return whole == nullptr
+             ? ""
+             : absl::StrCat(". The last whole restore point is --at '", FormatMomentTime(whole->time), "'");
 }
 
 }  // namespace slipstream

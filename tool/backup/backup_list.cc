@@ -27,78 +27,81 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kMomentsListedSingly = 10, kEventsListedMax = 20, kDamagedListedMax = 5;
+constexpr size_t kRestorePointsListedSingly = 10, kEventsListedMax = 20, kDamagedListedMax = 5;
 
-struct ListedMoment {
-  const MomentSummary* summary = nullptr;
+struct ListedRestorePoint {
+  const RestorePointSummary* summary = nullptr;
   bool is_marked = false, is_in_future = false, is_damaged = false;
-  bool is_too_early = false;  // a moment before it has a later time
+  bool is_too_early = false;  // a restore point before it has a later time
 };
 
-std::vector<ListedMoment> ListMoments(const BackupHistory& history, const BackupDamage& damage, Timestamp now) {
-  const std::vector<Timestamp> times = TimesInOrder(history.moments, now);
-  std::vector<ListedMoment> listed;
-  for (const MomentSummary& moment : history.moments)
-    listed.push_back({.summary = &moment,
+std::vector<ListedRestorePoint> ListRestorePoints(const BackupHistory& history, const BackupDamage& damage,
+                                                  Timestamp now) {
+  const std::vector<Timestamp> times = TimesInOrder(history.restore_points, now);
+  std::vector<ListedRestorePoint> listed;
+  for (const RestorePointSummary& restore_point : history.restore_points)
+    listed.push_back({.summary = &restore_point,
                       .is_marked = listed.size() < history.marked,
-                      .is_in_future = IsInFuture(moment.time, now),
-                      .is_damaged = damage.moments.contains(moment.entry),
-                      .is_too_early = moment.time < times[listed.size()]});
+                      .is_in_future = IsInFuture(restore_point.time, now),
+                      .is_damaged = damage.restore_points.contains(restore_point.entry),
+                      .is_too_early = restore_point.time < times[listed.size()]});
   return listed;
 }
 
 // Returns what a line says after the times.
-std::string DescribeListed(const ListedMoment& moment) {
-  const MomentSummary& summary = *moment.summary;
+std::string DescribeListed(const ListedRestorePoint& restore_point) {
+  const RestorePointSummary& summary = *restore_point.summary;
   std::string text = PartitionsAtTerminal(summary.partitions);
   if (summary.partitions_lacking > 0) absl::StrAppend(&text, ", ", summary.partitions_lacking, " with missing records");
-  if (moment.is_damaged) text += "; damaged";
-  if (moment.is_in_future) text += "; out of order: the time is in the future";
-  if (moment.is_too_early) text += "; out of order: an earlier moment has a later time";
-  if (moment.is_marked) text += "; marked for deletion";
+  if (restore_point.is_damaged) text += "; damaged";
+  if (restore_point.is_in_future) text += "; out of order: the time is in the future";
+  if (restore_point.is_too_early) text += "; out of order: an earlier restore point has a later time";
+  if (restore_point.is_marked) text += "; marked for deletion";
   return text;
 }
 
-void PrintMoments(std::span<const ListedMoment> moments) {
-  std::string times = FormatMomentTime(moments.front().summary->time);
-  if (moments.size() > 1)
-    absl::StrAppend(&times, " to ", FormatMomentTime(moments.back().summary->time), ", ", moments.size(), " moments");
-  PrintTo(stdout, "{}: {}\n", times, DescribeListed(moments.back()));
+void PrintRestorePoints(std::span<const ListedRestorePoint> restore_points) {
+  std::string times = FormatMomentTime(restore_points.front().summary->time);
+  if (restore_points.size() > 1)
+    absl::StrAppend(&times, " to ", FormatMomentTime(restore_points.back().summary->time), ", ", restore_points.size(),
+                    " restore points");
+  PrintTo(stdout, "{}: {}\n", times, DescribeListed(restore_points.back()));
 }
 
-// Prints a line for each run of moments that are alike and follow each other without a pause.
-void PrintRunsOfMoments(std::span<const ListedMoment> moments, int64_t interval_ms) {
-  const auto ends_run = [interval_ms](const ListedMoment& one, const ListedMoment& next) {
+// Prints a line for each run of restore points that are alike and follow each other without a pause.
+void PrintRunsOfRestorePoints(std::span<const ListedRestorePoint> restore_points, int64_t interval_ms) {
+  const auto ends_run = [interval_ms](const ListedRestorePoint& one, const ListedRestorePoint& next) {
     const int64_t pause_ms = next.summary->time.value - one.summary->time.value;
     return pause_ms < 0 || pause_ms > 3 * interval_ms || DescribeListed(next) != DescribeListed(one);
   };
-  while (!moments.empty()) {
-    const auto last = std::ranges::adjacent_find(moments, ends_run);
-    const size_t count = last == moments.end() ? moments.size() : static_cast<size_t>(last - moments.begin()) + 1;
-    PrintMoments(moments.first(count));
-    moments = moments.subspan(count);
+  while (!restore_points.empty()) {
+    const auto last = std::ranges::adjacent_find(restore_points, ends_run);
+    const size_t count =
+        last == restore_points.end() ? restore_points.size() : static_cast<size_t>(last - restore_points.begin()) + 1;
+    PrintRestorePoints(restore_points.first(count));
+    restore_points = restore_points.subspan(count);
   }
 }
 
-void PrintHistoryAsJson(const BackupHistory& history, const std::vector<ListedMoment>& moments) {
-  for (const ListedMoment& moment : moments)
+void PrintHistoryAsJson(const BackupHistory& history, const std::vector<ListedRestorePoint>& restore_points) {
+  for (const ListedRestorePoint& restore_point : restore_points)
     PrintJsonLine({{"type", "moment"},
-                   {"moment", JsonTime(moment.summary->time)},
-                   {"partitions", moment.summary->partitions},
-                   {"partitions_lacking", moment.summary->partitions_lacking},
-                   {"damaged", moment.is_damaged},
-                   {"marked", moment.is_marked},
-                   {"out_of_order", moment.is_in_future || moment.is_too_early}});
+                   {"moment", JsonTime(restore_point.summary->time)},
+                   {"partitions", restore_point.summary->partitions},
+                   {"partitions_lacking", restore_point.summary->partitions_lacking},
+                   {"damaged", restore_point.is_damaged},
+                   {"marked", restore_point.is_marked},
+                   {"out_of_order", restore_point.is_in_future || restore_point.is_too_early}});
   for (const BackupEvent& event : history.events)
     PrintJsonLine({{"type", "event"}, {"at", JsonTime(event.time)}, {"text", event.text}});
 }
 
-void PrintHistory(const BackupHistory& history, const std::vector<ListedMoment>& moments, int64_t interval_ms,
-                  bool all) {
-  if (all || moments.size() <= kMomentsListedSingly)
-    for (const ListedMoment& moment : moments) PrintMoments({&moment, 1});
+void PrintHistory(const BackupHistory& history, const std::vector<ListedRestorePoint>& restore_points,
+                  int64_t interval_ms, bool all) {
+  if (all || restore_points.size() <= kRestorePointsListedSingly)
+    for (const ListedRestorePoint& restore_point : restore_points) PrintRestorePoints({&restore_point, 1});
   else
-    PrintRunsOfMoments(moments, interval_ms);
+    PrintRunsOfRestorePoints(restore_points, interval_ms);
   const size_t skipped = all ? 0 : history.events.size() - std::min(history.events.size(), kEventsListedMax);
   if (!history.events.empty()) PrintTo(stdout, "\n");
   if (skipped > 0) PrintTo(stdout, "{} earlier events; --all lists them\n", skipped);
@@ -138,10 +141,10 @@ absl::StatusOr<std::chrono::milliseconds> ParseGrace(const std::string& text) {
 
 void PrintPruned(const PruneResult& pruned, const PruneFlags& flags) {
   if (flags.backup.format == "json") return PrintJsonLine(PruneToJson(pruned, "end", flags.dry_run));
-  if (pruned.deleted.moments + pruned.marked.moments == 0)
-    PrintTo(stdout, "all moments stay\n");
+  if (pruned.deleted.restore_points + pruned.marked.restore_points == 0)
+    PrintTo(stdout, "all restore points stay\n");
   else
-    PrintTo(stdout, "the moments from {} on stay\n", FormatMomentTime(pruned.oldest));
+    PrintTo(stdout, "the restore points from {} on stay\n", FormatMomentTime(pruned.oldest));
   for (const std::string& line : DescribePrune(pruned, flags.dry_run)) PrintTo(stdout, "{}\n", line);
 }
 
@@ -149,7 +152,7 @@ void PrintPruned(const PruneResult& pruned, const PruneFlags& flags) {
 
 void AddListBackupFlags(CLI::App& command, ListBackupFlags& flags) {
   AddBackupReaderFlags(command, flags.backup);
-  command.add_flag("--all", flags.all, "a line for every moment and every event, and all topics");
+  command.add_flag("--all", flags.all, "a line for every restore point and every event, and all topics");
 }
 
 absl::Status RunListBackup(const ListBackupFlags& flags) {
@@ -169,28 +172,29 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
                         WithBackupExitCode(TopicLives::Find(backup, flags.all || is_json), ExitCode::kRuntime));
   SLIP_ASSIGN_OR_RETURN(const BackupDamage damage,
                         WithBackupExitCode(FindDamageAndSizes(backup.catalog, lives), ExitCode::kRuntime));
-  const std::vector<ListedMoment> moments = ListMoments(backup.history, damage, TimeOf(*backup.store));
+  const std::vector<ListedRestorePoint> restore_points =
+      ListRestorePoints(backup.history, damage, TimeOf(*backup.store));
   const EntryHeader& last = backup.catalog.head().header;
   if (is_json) {
     PrintJsonLine({{"type", "backup"},
                    {"location", backup.store->location()},
                    {"cluster_id", last.cluster_id},
-                   {"moments", backup.history.moments.size()},
+                   {"moments", backup.history.restore_points.size()},
                    {"objects", count},
                    {"bytes", bytes},
                    {"keep_ms", last.writer.keep_ms},
                    {"writer_host", last.writer.host}});
-    PrintHistoryAsJson(backup.history, moments);
+    PrintHistoryAsJson(backup.history, restore_points);
     PrintDamagedObjects(damage.objects, is_json, flags.all);
     lives.Print(is_json);
     return absl::OkStatus();
   }
   PrintTo(stdout, "{}: cluster {}, {}, {} in {}, kept {}; last written by {}\n", backup.store->location(),
-          Printable(last.cluster_id), Counted(backup.history.moments.size(), "moment", "moments"),
+          Printable(last.cluster_id), Counted(backup.history.restore_points.size(), "restore point", "restore points"),
           HumanBytes(static_cast<double>(bytes)), Counted(count, "object", "objects"),
           last.writer.keep_ms < 0 ? "for ever" : FormatRetention(std::chrono::milliseconds(last.writer.keep_ms)),
           Printable(last.writer.host));
-  PrintHistory(backup.history, moments, last.writer.interval_ms, flags.all);
+  PrintHistory(backup.history, restore_points, last.writer.interval_ms, flags.all);
   PrintDamagedObjects(damage.objects, is_json, flags.all);
   lives.Print(is_json);
   return absl::OkStatus();
@@ -199,13 +203,13 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
 void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
   flags.backup.use = BackupUse::kPrune;
   AddBackupReaderFlags(command, flags.backup);
-  AddGivenFlag(command, "--keep", "keep the moments of this time, such as 30d (default: the backup's --keep)",
+  AddGivenFlag(command, "--keep", "keep the restore points of this time, such as 30d (default: the backup's --keep)",
                flags.backup.given);
   command
       .add_option(
           "--grace", flags.grace,
-          "delete moments only this long after a prune has marked them; 0: at once (default: 1d, or 7d for more "
-          "than half of the moments)")
+          "delete restore points only this long after a prune has marked them; 0: at once (default: 1d, or 7d for more "
+          "than half of the restore points)")
       ->check(Parses(ParseGrace));
   command.add_flag("--dry-run", flags.dry_run, "say what would be deleted, and change nothing");
 }
@@ -222,7 +226,7 @@ absl::Status RunPrune(const PruneFlags& flags) {
     return WithBackupExitCode(pruned.status(),
                               absl::IsNotFound(pruned.status()) ? ExitCode::kCannotStart : ExitCode::kRuntime);
   PrintPruned(*pruned, flags);
-  WarnOfHeldMoments(*pruned);
+  WarnOfHeldRestorePoints(*pruned);
   return pruned->failure.ok() ? absl::OkStatus() : WithBackupExitCode(pruned->failure, ExitCode::kRuntime);
 }
 

@@ -1,4 +1,4 @@
-// `slipstream backup list` and `backup prune`: which moments a backup has, and deleting the old ones.
+// `slipstream backup list` and `backup prune`: which restore points a backup has, and deleting the old ones.
 #pragma once
 
 #include <absl/status/status.h>

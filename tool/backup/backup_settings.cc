@@ -43,7 +43,8 @@ auto& AddPeriodProperty(PropertyTable& table, const char* name, const char* help
 
 void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
   AddPeriodProperty(table, "keep.ms",
-                    "delete what no moment of this time needs, such as 30d; -1, the default: keep everything", keep)
+                    "delete what no restore point of this time needs, such as 30d; -1, the default: keep everything",
+                    keep)
       .Flag("--keep")
       .Variable(VariableUse::kCostsData);
   table.AddAlias("keep", "keep.ms");
@@ -79,11 +80,9 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
       .Holds(ValueKind::kPatterns)
       .RepeatedFlag("--group");
   AddRunProperties(table, settings.run);
-  table.Declared("until").help = "caught-up: stop once the present moment can be restored";
+  table.Declared("until").help = "caught-up: stop once a new restore point is stored";
   AddBackupGapProperty(table, backup.accepts_gaps);
-  table
-      .AddDuration({"interval.ms", {100, SettingBounds::kDay}}, "time between two moments that can be restored",
-                   backup.interval)
+  table.AddDuration({"interval.ms", {100, SettingBounds::kDay}}, "time between two restore points", backup.interval)
       .Flag("--interval");
   AddKeepProperty(table, backup.keep);
   table

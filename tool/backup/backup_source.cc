@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "backup/read/coordinator_state.h"
-#include "backup/read/moment_reader.h"
+#include "backup/read/restore_point_reader.h"
 #include "backup/scrub/damage_search.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
@@ -19,7 +19,7 @@ namespace {
 class BackupStream final : public BatchStream {
  public:
   // Without a reader it has no batches.
-  BackupStream(const PartitionMark& mark, bool is_compacted, std::unique_ptr<MomentReader> reader)
+  BackupStream(const PartitionMark& mark, bool is_compacted, std::unique_ptr<RestorePointReader> reader)
       : mark_(mark), is_compacted_(is_compacted), reader_(std::move(reader)) {}
 
   Offset start_offset() const override { return mark_.start; }
@@ -32,7 +32,7 @@ class BackupStream final : public BatchStream {
         SetBatch(walker_.batch());
         return true;
       }
-      SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next,
+      SLIP_ASSIGN_OR_RETURN(const std::optional<RestorePointReader::Batches> next,
                             WithBackupExitCode(reader_->Next(), ExitCode::kRuntime));
       if (!next) break;
       walker_ = BatchWalker(next->bytes);
@@ -45,22 +45,22 @@ class BackupStream final : public BatchStream {
       return WithExitCode(absl::DataLossError(absl::StrCat("lacks offsets ", mark_.gaps.front().from.value, " to ",
                                                            mark_.gaps.front().to.value - 1)),
                           ExitCode::kDivergence);
-    return reader_ == nullptr ? mark_.end : std::max(mark_.end, at_moment().end());
+    return reader_ == nullptr ? mark_.end : std::max(mark_.end, at_restore_point().end());
   }
 
   bool has_batches() const override { return reader_ != nullptr; }
   bool keeps_compacted_records() const override { return is_compacted_; }
   Origin origin() const override {
-    if (!at_moment().IsOwnMarker(batch().base_offset())) return Origin::kCopied;
+    if (!at_restore_point().IsOwnMarker(batch().base_offset())) return Origin::kCopied;
     return batch().base_offset() < mark_.end ? Origin::kReplacedMarker : Origin::kAddedMarker;
   }
 
  private:
-  const PartitionAtMoment& at_moment() const { return reader_->partitions().begin()->second; }
+  const PartitionAtRestorePoint& at_restore_point() const { return reader_->partitions().begin()->second; }
 
   const PartitionMark& mark_;
   const bool is_compacted_;
-  const std::unique_ptr<MomentReader> reader_;
+  const std::unique_ptr<RestorePointReader> reader_;
   BatchWalker walker_{ByteSpan()};
   Offset from_;
 };
@@ -85,8 +85,8 @@ absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(const BackupSet
   for (const auto& [name, partition] : source->plan_.partitions)
     if (!IsInternalTopic(name.topic)) source->partitions_.push_back(name);
   source->damage_ =
-      WithExitCode(DamageAsError(source->name(), damage.objects, damage.moments.size()), ExitCode::kDivergence);
-  source->is_spoiled_ = damage.moments.contains(source->plan_.summary.entry);
+      WithExitCode(DamageAsError(source->name(), damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
+  source->is_spoiled_ = damage.restore_points.contains(source->plan_.summary.entry);
   source->reads_records_ = reads_records;
   source->is_latest_ = at.empty();
   return source;
@@ -112,13 +112,14 @@ std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& parti
 }
 
 absl::StatusOr<std::unique_ptr<BatchStream>> BackupSource::Open(const TopicPartition& partition) {
-  std::unique_ptr<MomentReader> reader;
+  std::unique_ptr<RestorePointReader> reader;
   if (reads_records_) {
     if (!ledger_) {
       SLIP_ASSIGN_OR_RETURN(ledger_, WithBackupExitCode(ReadLedger(*backup_.store, plan_), ExitCode::kRuntime));
     }
     staged_->Prepare(partition);
-    reader = std::make_unique<MomentReader>(*staged_, plan_, *ledger_, MomentReader::Starts{{partition, Offset{0}}});
+    reader = std::make_unique<RestorePointReader>(*staged_, plan_, *ledger_,
+                                                  RestorePointReader::Starts{{partition, Offset{0}}});
   }
   return std::make_unique<BackupStream>(plan_.partitions.at(partition).mark,
                                         IsCompacted(plan_.source.topics.at(partition.topic)), std::move(reader));

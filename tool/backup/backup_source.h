@@ -1,4 +1,4 @@
-// A moment of a backup as a side of `verify`: it has the batches that `restore` would write.
+// A restore point of a backup as a side of `verify`: it has the batches that `restore` would write.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -18,14 +18,14 @@ namespace slipstream {
 class BackupSource final : public BatchSource {
  public:
   // `at`: the text of --at. Without `reads_records` its streams tell only where partitions begin and end. `checks_all`:
-  // it looks for damage in all moments. Errors carry their exit codes.
+  // it looks for damage in all restore points. Errors carry their exit codes.
   static absl::StatusOr<std::unique_ptr<BackupSource>> Open(const BackupSettings& settings, const std::string& at,
                                                             bool reads_records, bool checks_all = false);
 
   // With `checks_all`: what the listing and the backup's notes show. Errors as before.
   const absl::Status& damage() const { return damage_; }
-  bool is_spoiled() const { return is_spoiled_; }  // this moment lacks records because of that
-  // Returns a line with the moment, and what it costs to compare these partitions.
+  bool is_spoiled() const { return is_spoiled_; }  // this restore point lacks records because of that
+  // Returns a line with the restore point, and what it costs to compare these partitions.
   std::string DescribeCosts(const std::vector<TopicPartition>& partitions) const;
 
   const OpenedBackup& backup() const { return backup_; }

@@ -52,7 +52,7 @@ class EarlierWritesReader {
     return absl::FailedPreconditionError(absl::StrCat(
         "topic ", name_, " has an unfinished append",
         backup_.FindPoint(checkpoint.point) == nullptr
-            ? " from a moment that this backup lacks; finish it with its own backup, if that still has the moment"
+            ? " from a restore point that this backup lacks; finish it with its own backup, if that still has it"
             : absl::StrCat("; finish it first, from topic ", checkpoint.source_topic, " and with ",
                            checkpoint.range_flags.empty() ? "no --at and no range" : checkpoint.range_flags),
         ". If it cannot finish, delete the topic's offsets in group ", kAppendCheckpointsGroup,
@@ -102,10 +102,10 @@ class EarlierWritesReader {
 
 absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequest& request, int32_t partition,
                                                                 const RestoreCheckpoint& checkpoint) {
-  const MomentSummary* const point = request.backup.FindPoint(checkpoint.point);
+  const RestorePointSummary* const point = request.backup.FindPoint(checkpoint.point);
   if (point == nullptr) return std::nullopt;
-  const size_t moment = request.IndexOf(point);
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request.moments.At(request.topic, moment));
+  const size_t restore_point = request.IndexOf(point);
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request.restore_points.At(request.topic, restore_point));
   if (then == nullptr || !then->marks.contains(partition)) return std::nullopt;
   const PartitionMark& mark = then->marks.at(partition);
   NotedWrite restored{.life = request.LifeOf(*then),
@@ -114,7 +114,7 @@ absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequ
                       .count = checkpoint.next.target - checkpoint.first,
                       .has_unknown_hole = checkpoint.has_hole};
   if (restored.records.empty()) return std::nullopt;
-  return EarlierWrite{partition, std::move(restored), moment};
+  return EarlierWrite{partition, std::move(restored), restore_point};
 }
 
 absl::StatusOr<EarlierWrites> ReadEarlierWrites(const AppendRequest& request) {

@@ -14,18 +14,19 @@ namespace slipstream {
 struct EarlierWrite {
   int32_t partition = 0;
   NotedWrite noted;
-  // The moment of a restore. Its checkpoint does not name the open transactions, so `noted` includes their records.
+  // The restore point of a restore. Its checkpoint does not name the open transactions,
+  // so `noted` includes their records.
   std::optional<size_t> restored_at = std::nullopt;
 };
 
 struct EarlierWrites {
   std::vector<EarlierWrite> all;
   RestoreTarget::Checkpoints own_checkpoints;  // of earlier runs of the same request
-  const RestoreCheckpoint* noted = nullptr;    // the one of them that names the moments, if possible an unfinished one
-  bool has_unknown_restore = false;            // from a moment that this backup lacks
+  const RestoreCheckpoint* noted = nullptr;    // the one that names the restore points; an unfinished one if possible
+  bool has_unknown_restore = false;            // from a restore point that this backup lacks
 };
 
-// Returns what a restore of the request's topic has written. nullopt: no record, or the backup lacks its moment.
+// Returns what a restore of the request's topic has written. nullopt: no record, or the backup lacks its restore point.
 absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequest& request, int32_t partition,
                                                                 const RestoreCheckpoint& checkpoint);
 

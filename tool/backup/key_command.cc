@@ -44,7 +44,7 @@ absl::Status DoKeyAction(const BackupKeyFlags& flags, const Secret& new_key, Key
   if (flags.action == "list") {
     SLIP_ASSIGN_OR_RETURN(const std::vector<ListedKey> listed, keys.List());
     for (const ListedKey& key : listed) PrintListedKey(key, is_json);
-    return DamageAsError(location, DamagedKeysOf(listed), /*moments=*/0);
+    return DamageAsError(location, DamagedKeysOf(listed), /*restore_points=*/0);
   }
   std::string id = flags.id;
   const bool adds = flags.action == "add";

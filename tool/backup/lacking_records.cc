@@ -13,8 +13,10 @@ namespace slipstream {
 namespace {
 
 // Damage is passed here. The plan of the append names it, if it matters.
-absl::StatusOr<RecordSurveys> SurveyAtMoment(const AppendRequest& request, size_t moment, const RecordSets& sets) {
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRanges(request.backup, request.SummaryOf(moment), BoundsOfRecords(sets)));
+absl::StatusOr<RecordSurveys> SurveyAtRestorePoint(const AppendRequest& request, size_t restore_point,
+                                                   const RecordSets& sets) {
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan,
+                        PlanRanges(request.backup, request.SummaryOf(restore_point), BoundsOfRecords(sets)));
   plan.on_damage = [](const PlannedRange&, const absl::Status&) {};
   SLIP_ASSIGN_OR_RETURN(const TransactionLedger ledger, ReadLedger(*request.backup.store, plan));
   return SurveyRecords(*request.backup.store, plan, ledger, sets);
@@ -28,23 +30,23 @@ bool IsCopiedOneToOne(const NotedWrite& write) {
 
 }  // namespace
 
-Offset LackingRecords::EndOf(const TopicAtMoment& then, int32_t partition) const {
+Offset LackingRecords::EndOf(const TopicAtRestorePoint& then, int32_t partition) const {
   Offset end = then.marks.at(partition).end;
   if (request_.IsSameTopic(&then) && request_.in_use.partitions.contains(partition))
     end = std::min(end, request_.in_use.partitions.at(partition).start);
   return LimitByOffsetFlags({Offset{0}, end}, request_.flags).to;
 }
 
-absl::StatusOr<const RecordSets*> LackingRecords::At(size_t moment) {
-  if (by_moment_.contains(moment)) return &by_moment_.at(moment);
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
+absl::StatusOr<const RecordSets*> LackingRecords::At(size_t restore_point) {
+  if (by_restore_point_.contains(restore_point)) return &by_restore_point_.at(restore_point);
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(restore_point));
   RecordSets lacking;
   for (const auto& [number, mark] : then->marks)
     if (request_.IsChosen(number))
       lacking[{request_.topic, number}] =
           RecordSet(LimitByOffsetFlags({Offset{0}, EndOf(*then, number)}, request_.flags));
   const std::string life = request_.LifeOf(*then);
-  SLIP_ASSIGN_OR_RETURN(std::vector<Present> writes, FindPresent(life, moment));
+  SLIP_ASSIGN_OR_RETURN(std::vector<Present> writes, FindPresent(life, restore_point));
   std::ranges::stable_partition(writes, &Present::is_sure);
   for (const Present& present : writes) {
     const auto found = lacking.find({request_.topic, present.partition});
@@ -52,40 +54,41 @@ absl::StatusOr<const RecordSets*> LackingRecords::At(size_t moment) {
     if (present.is_sure)
       found->second = found->second.Without(present.records);
     else
-      TakeOutUnsure(present, moment, life, found->second);
+      TakeOutUnsure(present, restore_point, life, found->second);
   }
-  SLIP_RETURN_IF_ERROR(DropUncommitted(moment, lacking));
-  return &(by_moment_[moment] = std::move(lacking));
+  SLIP_RETURN_IF_ERROR(DropUncommitted(restore_point, lacking));
+  return &(by_restore_point_[restore_point] = std::move(lacking));
 }
 
-TopicMoments::Found LackingRecords::FindLastMomentWithSome(size_t moment) {
-  SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, At(moment));
+TopicRestorePoints::Found LackingRecords::FindLastRestorePointWithSome(size_t restore_point) {
+  SLIP_ASSIGN_OR_RETURN(const RecordSets* const lacking, At(restore_point));
   const PartitionRanges bounds = BoundsOfRecords(*lacking);
   if (bounds.empty()) return std::nullopt;
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(moment));
-  const auto is_same_life = [&](const TopicAtMoment* then) {
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(restore_point));
+  const auto is_same_life = [&](const TopicAtRestorePoint* then) {
     return then != nullptr && then->described.id == newest->described.id;
   };
-  const auto ends_search = [&](const TopicAtMoment* then) {
+  const auto ends_search = [&](const TopicAtRestorePoint* then) {
     return !is_same_life(then) || std::ranges::any_of(bounds, [&](const auto& each) {
       return each.second.to > LogStartAt(*then, each.first.partition);
     });
   };
   SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> found,
-                        request_.moments.FindLast(request_.topic, moment + 1, ends_search));
+                        request_.restore_points.FindLast(request_.topic, restore_point + 1, ends_search));
   if (!found) return found;
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.moments.At(request_.topic, *found));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.restore_points.At(request_.topic, *found));
   return is_same_life(then) ? found : std::nullopt;
 }
 
 absl::StatusOr<std::vector<LackingRecords::Present>> LackingRecords::FindPresent(const std::string& life,
-                                                                                 size_t moment) {
-  std::map<size_t, RecordSets> restored;  // by moment: the restores that may have left out transactions
+                                                                                 size_t restore_point) {
+  std::map<size_t, RecordSets> restored;  // by restore point: the restores that may have left out transactions
   for (const EarlierWrite& write : earlier_.all)
-    if (write.noted.life == life && write.restored_at.value_or(moment) < moment && !IsCopiedOneToOne(write.noted))
+    if (write.noted.life == life && write.restored_at.value_or(restore_point) < restore_point &&
+        !IsCopiedOneToOne(write.noted))
       restored[*write.restored_at][{request_.topic, write.partition}] = write.noted.records;
   for (auto& [restored_at, sets] : restored) {
-    SLIP_ASSIGN_OR_RETURN(const RecordSurveys surveys, SurveyAtMoment(request_, restored_at, sets));
+    SLIP_ASSIGN_OR_RETURN(const RecordSurveys surveys, SurveyAtRestorePoint(request_, restored_at, sets));
     for (auto& [name, records] : sets) records = surveys.at(name).WithoutUnended(records);
   }
   std::vector<Present> all;
@@ -124,16 +127,18 @@ absl::Status LackingRecords::TakeOutDeleted(const NotedWrite& write, Present& pr
 }
 
 absl::StatusOr<RecordSets> LackingRecords::FindOwnLifeInBackup() const {
-  SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> last,
-                        request_.moments.FindLastWith(request_.topic, request_.backup.history.moments.size()));
+  SLIP_ASSIGN_OR_RETURN(
+      const std::optional<size_t> last,
+      request_.restore_points.FindLastWith(request_.topic, request_.backup.history.restore_points.size()));
   if (!last) return RecordSets();
-  SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const newest, request_.At(*last));
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(*last));
   if (!request_.IsSameTopic(newest)) return RecordSets();
   return request_.FindStoredOffsets(*last);
 }
 
 // Only a new command that names both offsets may duplicate records.
-void LackingRecords::TakeOutUnsure(const Present& present, size_t moment, const std::string& life, RecordSet& lacking) {
+void LackingRecords::TakeOutUnsure(const Present& present, size_t restore_point, const std::string& life,
+                                   RecordSet& lacking) {
   const RecordSet rest = lacking.Without(present.records), unsure = lacking.Without(rest);
   if (unsure.empty()) return;
   const OffsetRange offsets = unsure.bounds();
@@ -142,20 +147,20 @@ void LackingRecords::TakeOutUnsure(const Present& present, size_t moment, const 
       absl::StrCat(request_.in_use.name, "-", present.partition, " has got offsets ", offsets.from.value, " to ",
                    offsets.to.value - 1, " before, and lacks an unknown part of them; ",
                    takes_them ? "this append duplicates the others"
-                              : absl::StrCat(request_.AtFlagOf(moment), " --partition ", present.partition,
+                              : absl::StrCat(request_.AtFlagOf(restore_point), " --partition ", present.partition,
                                              " --from-offset ", offsets.from.value, " --to-offset ", offsets.to.value,
                                              " appends all of them, and duplicates the others"));
   if (!takes_them) lacking = rest;
 }
 
 // A transaction that an earlier write has left out is lacking only if it has committed since.
-absl::Status LackingRecords::DropUncommitted(size_t moment, RecordSets& lacking) {
+absl::Status LackingRecords::DropUncommitted(size_t restore_point, RecordSets& lacking) {
   RecordSets transactions;
   for (const auto& [name, records] : lacking)
     for (const RecordSet::Piece& piece : records.pieces())
       if (!piece.has_all) transactions[name].Add(piece);
   if (transactions.empty()) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const RecordSurveys surveys, SurveyAtMoment(request_, moment, transactions));
+  SLIP_ASSIGN_OR_RETURN(const RecordSurveys surveys, SurveyAtRestorePoint(request_, restore_point, transactions));
   for (const auto& [name, survey] : surveys) {
     if (survey.records > 0 || !survey.lost.empty()) continue;
     lacking[name] = lacking[name].Without(transactions.at(name));
@@ -171,13 +176,13 @@ std::vector<std::string> LackingRecords::Remarks() const {
   return all;
 }
 
-RecordSets RecordsBefore(const RecordSets& sets, const TopicAtMoment& then) {
+RecordSets RecordsBefore(const RecordSets& sets, const TopicAtRestorePoint& then) {
   RecordSets part;
   for (const auto& [name, records] : sets) part[name] = records.Within({Offset{0}, LogStartAt(then, name.partition)});
   return part;
 }
 
-RecordSets RecordsSince(const RecordSets& sets, const TopicAtMoment& then) {
+RecordSets RecordsSince(const RecordSets& sets, const TopicAtRestorePoint& then) {
   RecordSets part;
   for (const auto& [name, records] : sets)
     part[name] = records.Without(RecordSet(OffsetRange{Offset{0}, LogStartAt(then, name.partition)}));

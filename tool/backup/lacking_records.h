@@ -25,13 +25,13 @@ class LackingRecords {
   // Both outlive this.
   LackingRecords(const AppendRequest& request, const EarlierWrites& earlier) : request_(request), earlier_(earlier) {}
 
-  // Returns those of the moment's life from offset 0 on, within the flags for partitions and offsets. The result lives
-  // as long as this. It downloads records only to learn how transactions have ended.
-  absl::StatusOr<const RecordSets*> At(size_t moment);
-  // Returns the last moment of that life, up to this one, that has some of them.
-  TopicMoments::Found FindLastMomentWithSome(size_t moment);
+  // Returns those of the restore point's life from offset 0 on, within the flags for partitions and offsets. The result
+  // lives as long as this. It downloads records only to learn how transactions have ended.
+  absl::StatusOr<const RecordSets*> At(size_t restore_point);
+  // Returns the last restore point of that life, up to this one, that has some of them.
+  TopicRestorePoints::Found FindLastRestorePointWithSome(size_t restore_point);
   // Returns the offset after the last record that may be lacking.
-  Offset EndOf(const TopicAtMoment& then, int32_t partition) const;
+  Offset EndOf(const TopicAtRestorePoint& then, int32_t partition) const;
 
   // What At could not decide, with what to do.
   std::vector<std::string> Remarks() const;
@@ -45,23 +45,23 @@ class LackingRecords {
     bool is_sure = true;  // false: the topic lacks some of them, and it is not known which
   };
 
-  absl::StatusOr<std::vector<Present>> FindPresent(const std::string& life, size_t moment);
+  absl::StatusOr<std::vector<Present>> FindPresent(const std::string& life, size_t restore_point);
   absl::Status TakeOutDeleted(const NotedWrite& write, Present& present);
   absl::StatusOr<RecordSets> FindOwnLifeInBackup() const;
-  absl::Status DropUncommitted(size_t moment, RecordSets& lacking);
-  void TakeOutUnsure(const Present& present, size_t moment, const std::string& life, RecordSet& lacking);
+  absl::Status DropUncommitted(size_t restore_point, RecordSets& lacking);
+  void TakeOutUnsure(const Present& present, size_t restore_point, const std::string& life, RecordSet& lacking);
 
   const AppendRequest& request_;
   const EarlierWrites& earlier_;
-  std::map<size_t, RecordSets> by_moment_;
+  std::map<size_t, RecordSets> by_restore_point_;
   std::optional<RecordSets> own_life_;
   std::map<std::pair<std::string, int32_t>, std::string> remarks_;  // by life and partition
   bool has_deleted_copies_ = false;
 };
 
-// Return the part of `sets` from the log start offsets of a moment on, and the part below them.
-RecordSets RecordsSince(const RecordSets& sets, const TopicAtMoment& then);
-RecordSets RecordsBefore(const RecordSets& sets, const TopicAtMoment& then);
+// Return the part of `sets` from the log start offsets of a restore point on, and the part below them.
+RecordSets RecordsSince(const RecordSets& sets, const TopicAtRestorePoint& then);
+RecordSets RecordsBefore(const RecordSets& sets, const TopicAtRestorePoint& then);
 int64_t CountOffsetsOf(const RecordSets& sets);
 // Leaves out the empty sets.
 PartitionRanges BoundsOfRecords(const RecordSets& sets);

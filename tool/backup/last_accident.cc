@@ -14,11 +14,11 @@
 namespace slipstream {
 namespace {
 
-constexpr int kAccidentStepsMax = 100;  // each one reads a moment
+constexpr int kAccidentStepsMax = 100;  // each one reads a restore point
 // Records that expire so soon count as expired, so that the advice still works when the user follows it.
 constexpr int64_t kExpiresSoonMs = 3'600'000;
 
-// A limit that a moment does not know was the brokers' default, and counts as longer than any other.
+// A limit that a restore point does not know was the brokers' default, and counts as longer than any other.
 bool HasShorterRetention(const TopicSettings& one, const TopicSettings& other) {
   return std::ranges::any_of(one, [&](const auto& limit) {
     const auto found = other.find(limit.first);
@@ -28,18 +28,19 @@ bool HasShorterRetention(const TopicSettings& one, const TopicSettings& other) {
 
 class AccidentFinder {
  public:
-  AccidentFinder(const AppendRequest& request, DeletionMoments moments) : request_(request), moments_(moments) {
+  AccidentFinder(const AppendRequest& request, DeletionRestorePoints restore_points)
+      : request_(request), restore_points_(restore_points) {
     for (const auto& [name, setting] : request.in_use.settings) present_[name] = setting.value.value_or("-1");
   }
 
   absl::StatusOr<LastAccident> Find(const RecordSets& lacking) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const first, request_.At(moments_.first));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const last, request_.At(moments_.since));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const first, request_.At(restore_points_.first));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const last, request_.At(restore_points_.since));
     older_ = RecordsBefore(RecordsSince(lacking, *first), *last);
-    if (CountOffsetsOf(older_) == 0) return LastAccident{moments_.since};
+    if (CountOffsetsOf(older_) == 0) return LastAccident{restore_points_.since};
     SLIP_RETURN_IF_ERROR(FindExpired());
     SLIP_ASSIGN_OR_RETURN(const size_t since, ReachBack());
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(since));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(since));
     const int64_t expired = CountOffsetsOf(RecordsBefore(expired_, *then));
     return LastAccident{
         since, CountOffsetsOf(RecordsBefore(older_, *then)) - expired, expired,
@@ -49,7 +50,7 @@ class AccidentFinder {
  private:
   absl::Status FindExpired() {
     const RetentionLimits limits = RetentionOf(present_);
-    const MomentSummary& newest = request_.SummaryOf(moments_.newest);
+    const RestorePointSummary& newest = request_.SummaryOf(restore_points_.newest);
     const PartitionRanges all = BoundsOfRecords(older_);
     PartitionRanges kept = all;
     if (limits.ms) {
@@ -74,13 +75,13 @@ class AccidentFinder {
   }
 
   absl::StatusOr<size_t> ReachBack() const {
-    size_t since = moments_.since;
-    for (int step = 0; step < kAccidentStepsMax && since > moments_.first; ++step) {
+    size_t since = restore_points_.since;
+    for (int step = 0; step < kAccidentStepsMax && since > restore_points_.first; ++step) {
       SLIP_ASSIGN_OR_RETURN(const size_t before, FindBeforeWrongRetention(since));
       if (before < since) {
         SLIP_ASSIGN_OR_RETURN(const bool goes_on, HasAccidentAfter(before));
         since = before;
-        if (!goes_on || since == moments_.first) break;
+        if (!goes_on || since == restore_points_.first) break;
       }
       SLIP_ASSIGN_OR_RETURN(const bool has_neighbour, HasAccidentAfter(since - 1));
       if (!has_neighbour) break;
@@ -90,27 +91,27 @@ class AccidentFinder {
   }
 
   // A wrong retention deletes in many steps, so its records begin where the log started before it was set.
-  absl::StatusOr<size_t> FindBeforeWrongRetention(size_t moment) const {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
+  absl::StatusOr<size_t> FindBeforeWrongRetention(size_t restore_point) const {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(restore_point));
     const TopicSettings wrong = RetentionOf(then->described);
-    if (!HasShorterRetention(wrong, present_)) return moment;
-    const auto is_same_life = [&](const TopicAtMoment* each) {
+    if (!HasShorterRetention(wrong, present_)) return restore_point;
+    const auto is_same_life = [&](const TopicAtRestorePoint* each) {
       return each != nullptr && each->described.id == then->described.id;
     };
-    const auto ends_search = [&](const TopicAtMoment* each) {
+    const auto ends_search = [&](const TopicAtRestorePoint* each) {
       return !is_same_life(each) || HasShorterRetention(wrong, RetentionOf(each->described));
     };
     SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before,
-                          request_.moments.FindLast(request_.topic, moment, ends_search));
-    if (!before) return moment;
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const found, request_.moments.At(request_.topic, *before));
-    return is_same_life(found) ? std::max(*before, moments_.first) : moment;
+                          request_.restore_points.FindLast(request_.topic, restore_point, ends_search));
+    if (!before) return restore_point;
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const found, request_.restore_points.At(request_.topic, *before));
+    return is_same_life(found) ? std::max(*before, restore_points_.first) : restore_point;
   }
 
-  // Returns true if lacking records were deleted between this moment and the next, and none of them has expired.
-  absl::StatusOr<bool> HasAccidentAfter(size_t moment) const {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const next, request_.At(moment + 1));
+  // Returns true if lacking records were deleted between this restore point and the next, and none of them has expired.
+  absl::StatusOr<bool> HasAccidentAfter(size_t restore_point) const {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(restore_point));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const next, request_.At(restore_point + 1));
     const auto count = [&](const RecordSets& sets) {
       return CountOffsetsOf(RecordsBefore(RecordsSince(sets, *then), *next));
     };
@@ -118,7 +119,7 @@ class AccidentFinder {
   }
 
   const AppendRequest& request_;
-  const DeletionMoments moments_;
+  const DeletionRestorePoints restore_points_;
   TopicSettings present_;
   RecordSets older_;                    // lacking, and deleted before the last deletion
   RecordSets expired_;                  // those of them that the present retention explains
@@ -128,8 +129,8 @@ class AccidentFinder {
 }  // namespace
 
 absl::StatusOr<LastAccident> FindLastAccident(const AppendRequest& request, const RecordSets& lacking,
-                                              DeletionMoments moments) {
-  return AccidentFinder(request, moments).Find(lacking);
+                                              DeletionRestorePoints restore_points) {
+  return AccidentFinder(request, restore_points).Find(lacking);
 }
 
 }  // namespace slipstream

@@ -83,12 +83,12 @@ std::string DescribeAge(std::chrono::milliseconds age) {
   return absl::StrCat(age / std::chrono::days(1), " days");
 }
 
-void WarnOfTimesOutOfOrder(const std::vector<MomentSummary>& moments) {
-  const auto before = std::ranges::adjacent_find(moments, std::ranges::greater(), &MomentSummary::time);
-  if (before == moments.end()) return;
-  PrintTrouble(absl::StrCat("the times of the moments are out of order: ", FormatMomentTime((before + 1)->time),
+void WarnOfTimesOutOfOrder(const std::vector<RestorePointSummary>& restore_points) {
+  const auto before = std::ranges::adjacent_find(restore_points, std::ranges::greater(), &RestorePointSummary::time);
+  if (before == restore_points.end()) return;
+  PrintTrouble(absl::StrCat("the times of the restore points are out of order: ", FormatMomentTime((before + 1)->time),
                             " was taken after ", FormatMomentTime(before->time),
-                            ". To be sure of the moment, give --at its exact time from `backup list --all`"));
+                            ". To be sure of the restore point, give --at its exact time from `backup list --all`"));
 }
 
 }  // namespace
@@ -166,7 +166,7 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
   SLIP_ASSIGN_OR_RETURN(Catalog catalog, WithBackupExitCode(Catalog::Open(*store), ExitCode::kCannotStart));
   if (!catalog.damage().ok())
-    PrintTrouble(absl::StrCat(catalog.damage().message(), "; the moments after it may lack records"));
+    PrintTrouble(absl::StrCat(catalog.damage().message(), "; the restore points after it may lack records"));
   SLIP_ASSIGN_OR_RETURN(BackupHistory history, WithBackupExitCode(ReadHistory(catalog), ExitCode::kCannotStart));
   return OpenedBackup{std::move(store), std::move(catalog), std::move(history)};
 }
@@ -174,50 +174,56 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen,
                                                const PartVisitor& on_part) const {
   SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(at));  // the flag has checked it
-  if (time) WarnOfTimesOutOfOrder(history.moments);
-  const MomentSummary* const summary = Choose(at);
+  if (time) WarnOfTimesOutOfOrder(history.restore_points);
+  const RestorePointSummary* const summary = Choose(at);
   if (summary == nullptr) {
-    const std::string why = history.moments.empty()
-                                ? " has no moment yet: the backup has not caught up once"
-                                : absl::StrCat(" has no moment at or before ", FormatMomentTime(*time),
-                                               "; its oldest is ", FormatMomentTime(history.moments.front().time));
+    const std::string why =
+        history.restore_points.empty()
+            ? " has no restore point yet: the backup has not caught up once"
+            : absl::StrCat(" has no restore point at or before ", FormatMomentTime(*time), "; its oldest is ",
+                           FormatMomentTime(history.restore_points.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
   }
   return Plan(*summary, is_chosen, on_part);
 }
 
-absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, const PartitionChooser& is_chosen,
+absl::StatusOr<RestorePlan> OpenedBackup::Plan(const RestorePointSummary& summary, const PartitionChooser& is_chosen,
                                                const PartVisitor& on_part) const {
-  const auto is_this = [&](const MomentSummary& each) {
+  const auto is_this = [&](const RestorePointSummary& each) {
     return each.entry == summary.entry && each.time == summary.time;
   };
-  if (std::ranges::any_of(std::span(history.moments).first(history.marked), is_this))
-    PrintTrouble("this moment is marked for deletion; to keep it while it is read, prune with a longer --keep first");
-  SLIP_ASSIGN_OR_RETURN(Moment moment, WithBackupExitCode(ReadMoment(catalog, summary), ExitCode::kCannotStart));
-  return WithBackupExitCode(PlanRestore(catalog, std::move(moment), is_chosen, nullptr, on_part),
+  if (std::ranges::any_of(std::span(history.restore_points).first(history.marked), is_this))
+    PrintTrouble(
+        "this restore point is marked for deletion; to keep it while it is read, prune with a longer --keep first");
+  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point,
+                        WithBackupExitCode(ReadRestorePoint(catalog, summary), ExitCode::kCannotStart));
+  return WithBackupExitCode(PlanRestore(catalog, std::move(restore_point), is_chosen, nullptr, on_part),
                             ExitCode::kCannotStart);
 }
 
-const MomentSummary* OpenedBackup::Choose(const std::string& at) const {
-  return MomentAt(history.moments, ParseMomentTime(at).value_or(std::nullopt), TimeOf(*store));
+const RestorePointSummary* OpenedBackup::Choose(const std::string& at) const {
+  return RestorePointAt(history.restore_points, ParseMomentTime(at).value_or(std::nullopt), TimeOf(*store));
 }
 
-std::string OpenedBackup::NameOfPoint(const MomentSummary& moment) const {
-  return absl::StrCat(Printable(catalog.head().header.cluster_id), "/", moment.entry, "/", moment.time.value);
+std::string OpenedBackup::NameOfPoint(const RestorePointSummary& restore_point) const {
+  return absl::StrCat(Printable(catalog.head().header.cluster_id), "/", restore_point.entry, "/",
+                      restore_point.time.value);
 }
 
-const MomentSummary* OpenedBackup::FindPoint(const std::string& name) const {
-  const auto found = std::ranges::find(history.moments, name, [this](const auto& each) { return NameOfPoint(each); });
-  return found == history.moments.end() ? nullptr : &*found;
+const RestorePointSummary* OpenedBackup::FindPoint(const std::string& name) const {
+  const auto found =
+      std::ranges::find(history.restore_points, name, [this](const auto& each) { return NameOfPoint(each); });
+  return found == history.restore_points.end() ? nullptr : &*found;
 }
 
 std::chrono::milliseconds OpenedBackup::age() const {
   const Timestamp now = TimeOf(*store);
-  return std::chrono::milliseconds(std::max<int64_t>(now.value - TimesInOrder(history.moments, now).back().value, 0));
+  return std::chrono::milliseconds(
+      std::max<int64_t>(now.value - TimesInOrder(history.restore_points, now).back().value, 0));
 }
 
 absl::Status OpenedBackup::ReportAge(const std::string& age_max, bool is_json) const {
-  const std::string text = absl::StrCat("the newest moment is ", DescribeAge(age()), " old");
+  const std::string text = absl::StrCat("the newest restore point is ", DescribeAge(age()), " old");
   if (!is_json) PrintTo(stdout, "{}\n", text);
   if (age_max.empty() || age() <= *ParseTimeWithUnit(age_max)) return absl::OkStatus();  // the flag has checked it
   return WithExitCode(
@@ -235,14 +241,14 @@ absl::StatusOr<std::chrono::milliseconds> ParseTimeWithUnit(const std::string& t
 
 CLI::Option* AddMaxAgeFlag(CLI::App& command, std::string& age_max) {
   return AddTextFlag(command, "--max-age", age_max,
-                     "exit with code 4 if the backup's newest moment is older than this, such as 2h")
+                     "exit with code 4 if the backup's newest restore point is older than this, such as 2h")
       ->check(Parses(ParseTimeWithUnit));
 }
 
 void AddAtFlag(CLI::App& command, std::string& at) {
   AddTextFlag(
       command, "--at", at,
-      "the backup's last moment at or before this time, such as 14:29, '2026-12-22 14:29', 'yesterday 14:00' or "
+      "the backup's last restore point at or before this time, such as 14:29, '2026-12-22 14:29', 'yesterday 14:00' or "
       "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
       ->check(Parses([](const std::string& text) { return ParseMomentTime(text); }));
 }

@@ -1,4 +1,5 @@
-// Opens the backup that a command line names, and finds the moment that it asks for. Errors carry their exit codes.
+// Opens the backup that a command line names, and finds the restore point that it asks for.
+// Errors carry their exit codes.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -46,21 +47,21 @@ struct OpenedBackup {
 
   // Warns if the catalog is damaged.
   static absl::StatusOr<OpenedBackup> Open(const BackupSettings& settings);
-  // Plans the last moment at or before `at`, the text of --at. Warns if times are out of order, or if the
-  // moment is marked for deletion.
+  // Plans the last restore point at or before `at`, the text of --at. Warns if times are out of order, or if the
+  // restore point is marked for deletion.
   absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen,
                                    const PartVisitor& on_part = nullptr) const;
-  // REQUIRES: `summary` equals one of history.moments.
-  absl::StatusOr<RestorePlan> Plan(const MomentSummary& summary, const PartitionChooser& is_chosen,
+  // REQUIRES: `summary` equals one of history.restore_points.
+  absl::StatusOr<RestorePlan> Plan(const RestorePointSummary& summary, const PartitionChooser& is_chosen,
                                    const PartVisitor& on_part = nullptr) const;
 
-  // Returns the moment that Plan chooses; nullptr: there is none.
-  const MomentSummary* Choose(const std::string& at) const;
-  // Returns a name that no other moment of any backup has, for the checkpoints of a restore.
-  std::string NameOfPoint(const MomentSummary& moment) const;
-  const MomentSummary* FindPoint(const std::string& name) const;  // nullptr: it is not in this backup
+  // Returns the restore point that Plan chooses; nullptr: there is none.
+  const RestorePointSummary* Choose(const std::string& at) const;
+  // Returns a name that no other restore point of any backup has, for the checkpoints of a restore.
+  std::string NameOfPoint(const RestorePointSummary& restore_point) const;
+  const RestorePointSummary* FindPoint(const std::string& name) const;  // nullptr: it is not in this backup
 
-  std::chrono::milliseconds age() const;  // of the newest moment. REQUIRES: there is one
+  std::chrono::milliseconds age() const;  // of the newest restore point. REQUIRES: there is one
   // Prints the age, unless the format is JSON. Fails if it is above `age_max`, the text of --max-age.
   absl::Status ReportAge(const std::string& age_max, bool is_json) const;
 };

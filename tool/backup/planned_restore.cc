@@ -26,7 +26,7 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::minutes kMomentIsFarBefore{5};
+constexpr std::chrono::minutes kRestorePointIsFarBefore{5};
 
 // Somebody who restores a topic mostly wants it as it was before it was deleted.
 absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& plan, const TopicFilter& topics,
@@ -41,7 +41,7 @@ absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& 
 }
 
 absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const RestoreFlags& flags,
-                                       const MomentSummary* noted) {
+                                       const RestorePointSummary* noted) {
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags.topics));
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags));
   const TopicFilter filter{topics, exclude};
@@ -55,7 +55,7 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
                         noted != nullptr ? backup.Plan(*noted, is_chosen) : backup.Plan(flags.at, is_chosen));
   SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, plan, filter, all, !flags.topics.empty()));
   SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses, topics.ExplainMisses({{all.begin(), all.end()}, {}}));
-  if (all.empty() && !misses.empty()) misses = {"the source had no topics; choose an earlier moment with --at"};
+  if (all.empty() && !misses.empty()) misses = {"the source had no topics; choose an earlier restore point with --at"};
   if (misses.empty() && !flags.exclude.empty() && flags.partitions.empty() && plan.source.topics.empty())
     misses.emplace_back("all matching topics are excluded");
   for (const int32_t number : flags.partitions)
@@ -97,8 +97,8 @@ void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const 
     for (const auto& [flag, text] : {std::pair("--from-time", flags.from_time), std::pair("--to-time", flags.to_time)})
       if (const std::optional<Timestamp> time = ParseMomentTime(text).value_or(std::nullopt); time && !resumes)
         PrintTo(stdout, "{} means {}\n", flag, FormatMomentTime(*time));
-    if (resumes) PrintTo(stdout, "resuming an earlier run, with its moment\n");
-    PrintTo(stdout, "moment {}: {}, {}; {} to download in {}, {} {}\n", FormatMomentTime(plan.summary.time),
+    if (resumes) PrintTo(stdout, "resuming an earlier run, with its restore point\n");
+    PrintTo(stdout, "restore point {}: {}, {}; {} to download in {}, {} {}\n", FormatMomentTime(plan.summary.time),
             Counted(plan.source.topics.size(), "topic", "topics"),
             Counted(restore.partitions(), "partition", "partitions"),
             HumanBytes(static_cast<double>(costs.download_bytes)), Counted(costs.requests, "request", "requests"),
@@ -107,7 +107,7 @@ void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const 
   std::fflush(stdout);
 }
 
-// Prints in what the moment is not exact. Returns true if it lacks records.
+// Prints in what the restore point is not exact. Returns true if it lacks records.
 bool WarnOfFlaws(const RestorePlan& plan) {
   NoticeJoiner joiner;
   bool lacks_records = false;
@@ -127,7 +127,7 @@ bool WarnOfFlaws(const RestorePlan& plan) {
                      ? "compacted while it was copied, so a group may have an older offset, or none"
                  : name.topic == kTransactionsTopic
                      ? "compacted while it was copied, so a transaction that was just ending may be there in part"
-                     : "compacted while it was copied, so a key that changed after the moment may be missing");
+                     : "compacted while it was copied, so a key that changed after the restore point may be missing");
     lacks_records |= !mark.is_whole();
   }
   for (const auto& [name, topic] : plan.source.topics)
@@ -141,18 +141,20 @@ void WarnIfFarBefore(const RestorePlan& plan, const OpenedBackup& backup, const 
   const Timestamp wanted = ParseMomentTime(at).value_or(std::nullopt).value_or(plan.summary.time);
   const auto distance = std::chrono::milliseconds(wanted.value - plan.summary.time.value);
   const std::chrono::milliseconds interval(backup.catalog.head().header.writer.interval_ms);
-  if (distance > std::max<std::chrono::milliseconds>(kMomentIsFarBefore, 2 * interval))
-    PrintTrouble(absl::StrCat("the moment is ", std::chrono::duration_cast<std::chrono::minutes>(distance).count(),
-                              " minutes before ", FormatMomentTime(wanted), ": the backup has none in between"));
+  if (distance > std::max<std::chrono::milliseconds>(kRestorePointIsFarBefore, 2 * interval))
+    PrintTrouble(absl::StrCat("the restore point is ",
+                              std::chrono::duration_cast<std::chrono::minutes>(distance).count(), " minutes before ",
+                              FormatMomentTime(wanted), ": the backup has none in between"));
 }
 
 absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
   std::string earlier;
-  for (const MomentSummary& moment : history.moments)
-    if (moment.entry < plan.summary.entry && moment.partitions_lacking == 0)
-      earlier = absl::StrCat(", or choose the last whole moment: --at '", FormatMomentTime(moment.time), "'");
+  for (const RestorePointSummary& restore_point : history.restore_points)
+    if (restore_point.entry < plan.summary.entry && restore_point.partitions_lacking == 0)
+      earlier =
+          absl::StrCat(", or choose the last whole restore point: --at '", FormatMomentTime(restore_point.time), "'");
   return WithExitCode(absl::OutOfRangeError(absl::StrCat(
-                          "this moment lacks records; add --accept-gaps to restore what is there", earlier)),
+                          "this restore point lacks records; add --accept-gaps to restore what is there", earlier)),
                       ExitCode::kGap);
 }
 
@@ -167,16 +169,17 @@ absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup
   }
   return WithExitCode(
       absl::DataLossError(absl::StrCat(listed.message(), ", and --accept-gaps restores the whole records",
-                                       AdviseWholeMoment(backup, plan.summary))),
+                                       AdviseWholeRestorePoint(backup, plan.summary))),
       ExitCode::kDivergence);
 }
 
-// The newest moment that can be read may be much older than the user thinks.
+// The newest restore point that can be read may be much older than the user thinks.
 absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreFlags& flags, bool resumes) {
   if (backup.catalog.damage().ok() || !flags.at.empty() || resumes || flags.accepts_gaps) return absl::OkStatus();
-  return WithExitCode(absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest moment, or give "
-                                          "--at a whole one from `backup list`"),
-                      ExitCode::kDivergence);
+  return WithExitCode(
+      absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest restore point, or give "
+                          "--at a whole one from `backup list`"),
+      ExitCode::kDivergence);
 }
 
 absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const RestorePlan& whole,
@@ -267,14 +270,14 @@ absl::StatusOr<RestorePlan> PlanNeededRanges(const OpenedBackup& backup, const R
                                              const NeedsOfRanges& needs, bool appends) {
   const bool has_transactions =
       std::ranges::any_of(needs, [](const auto& each) { return each.second.has_transactions; });
-  SLIP_ASSIGN_OR_RETURN(Moment moment, ReadMoment(backup.catalog, whole.summary));
-  moment.marks.clear();
+  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point, ReadRestorePoint(backup.catalog, whole.summary));
+  restore_point.marks.clear();
   for (const auto& [name, partition] : whole.partitions) {
     if (appends && (name.topic == kOffsetsTopic || (name.topic == kTransactionsTopic && !has_transactions))) continue;
-    PartitionMark& mark = moment.marks[name] = partition.mark;
+    PartitionMark& mark = restore_point.marks[name] = partition.mark;
     if (needs.contains(name)) needs.at(name).Shorten(mark);
   }
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRestore(backup.catalog, std::move(moment), AnyPartition));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRestore(backup.catalog, std::move(restore_point), AnyPartition));
   for (auto& [name, partition] : plan.partitions) partition.lacks_ranges = whole.partitions.at(name).lacks_ranges;
   return plan;
 }
@@ -363,7 +366,8 @@ size_t LostRangeReporter::count() const {
 }
 
 absl::StatusOr<PlannedRestore> PlannedRestore::Make(const OpenedBackup& backup, const RestoreFlags& flags,
-                                                    const MomentSummary* noted, const PartitionRanges& noted_ranges) {
+                                                    const RestorePointSummary* noted,
+                                                    const PartitionRanges& noted_ranges) {
   const bool resumes = noted != nullptr;
   SLIP_RETURN_IF_ERROR(RefuseDamagedCatalog(backup, flags, resumes));
   SLIP_ASSIGN_OR_RETURN(RestorePlan whole, PlanChosen(backup, flags, noted));
@@ -373,10 +377,10 @@ absl::StatusOr<PlannedRestore> PlannedRestore::Make(const OpenedBackup& backup, 
 }
 
 absl::StatusOr<PlannedRestore> PlannedRestore::OfRanges(const OpenedBackup& backup, const RestoreFlags& flags,
-                                                        const MomentSummary& moment, PartitionRanges ranges,
-                                                        bool resumes) {
+                                                        const RestorePointSummary& restore_point,
+                                                        PartitionRanges ranges, bool resumes) {
   SLIP_RETURN_IF_ERROR(RefuseDamagedCatalog(backup, flags, resumes));
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRanges(backup, moment, ranges));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRanges(backup, restore_point, ranges));
   return AnnouncePlan(std::move(plan), std::move(ranges), backup, flags, resumes);
 }
 

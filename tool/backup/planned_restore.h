@@ -1,5 +1,5 @@
-// What every restore does around its writing: it chooses the moment and the partitions, prints the plan, warns of what
-// the backup lacks, and prints its progress. Errors carry their exit codes.
+// What every restore does around its writing: it chooses the restore point and the partitions, prints the plan, warns
+// of what the backup lacks, and prints its progress. Errors carry their exit codes.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -43,13 +43,15 @@ struct PlannedRestore {
   PartitionRanges ranges;  // of all partitions; empty: they are restored whole
   std::shared_ptr<LostRangeReporter> lost = std::make_shared<LostRangeReporter>();  // that a reader has passed
 
-  // `noted`: the moment that an earlier run with the same --at has chosen; nullptr: there is none. `noted_ranges`: what
-  // that run has made of the same flags for a range.
+  // `noted`: the restore point that an earlier run with the same --at has chosen; nullptr: there is none.
+  // `noted_ranges`: what that run has made of the same flags for a range.
   static absl::StatusOr<PlannedRestore> Make(const OpenedBackup& backup, const RestoreFlags& flags,
-                                             const MomentSummary* noted, const PartitionRanges& noted_ranges = {});
-  // The same for a caller that has chosen the moment and the ranges.
+                                             const RestorePointSummary* noted,
+                                             const PartitionRanges& noted_ranges = {});
+  // The same for a caller that has chosen the restore point and the ranges.
   static absl::StatusOr<PlannedRestore> OfRanges(const OpenedBackup& backup, const RestoreFlags& flags,
-                                                 const MomentSummary& moment, PartitionRanges ranges, bool resumes);
+                                                 const RestorePointSummary& restore_point, PartitionRanges ranges,
+                                                 bool resumes);
   size_t partitions() const;  // without Kafka's internal topics
 };
 

@@ -11,17 +11,18 @@
 namespace slipstream {
 namespace {
 
-// "3 objects, 1.5 MB, and 2 of 10 moments: A to B"
+// "3 objects, 1.5 MB, and 2 of 10 restore points: A to B"
 std::string DescribePrunedPart(const PrunedPart& part, size_t all) {
   std::string text = absl::StrCat(CountedAtTerminal(part.objects, "object", "objects"), ", ",
                                   HumanBytes(static_cast<double>(part.bytes)));
-  if (part.moments > 0)
-    absl::StrAppend(&text, ", and ", part.moments, " of ", all, " moments: ", FormatMomentTime(part.first));
-  if (part.moments > 1) absl::StrAppend(&text, " to ", FormatMomentTime(part.last));
+  if (part.restore_points > 0)
+    absl::StrAppend(&text, ", and ", part.restore_points, " of ", all,
+                    " restore points: ", FormatMomentTime(part.first));
+  if (part.restore_points > 1) absl::StrAppend(&text, " to ", FormatMomentTime(part.last));
   return text;
 }
 
-nlohmann::json MomentTimeOrNull(Timestamp time) {
+nlohmann::json JsonTimeOrNull(Timestamp time) {
   return time < Timestamp{0} ? nlohmann::json() : nlohmann::json(JsonTime(time));
 }
 
@@ -33,39 +34,39 @@ std::vector<std::string> DescribePrune(const PruneResult& pruned, bool dry_run) 
     lines.push_back(absl::StrCat(dry_run ? "would take" : "took", " back what ", pruned.withdrawn,
                                  pruned.withdrawn == 1 ? " earlier prune" : " earlier prunes",
                                  " had marked, because --keep or the clock has changed"));
-  if (pruned.deleted.moments > 0 || pruned.deleted.objects > 0)
+  if (pruned.deleted.restore_points > 0 || pruned.deleted.objects > 0)
+    lines.push_back(absl::StrCat(dry_run ? "would delete " : "deleted ",
+                                 DescribePrunedPart(pruned.deleted, pruned.restore_points)));
+  if (pruned.marked.restore_points > 0)
     lines.push_back(
-        absl::StrCat(dry_run ? "would delete " : "deleted ", DescribePrunedPart(pruned.deleted, pruned.moments)));
-  if (pruned.marked.moments > 0)
-    lines.push_back(absl::StrCat(dry_run ? "would mark " : "marked ", DescribePrunedPart(pruned.marked, pruned.moments),
-                                 "; to keep them, prune with a longer --keep before ",
-                                 FormatMomentTime(pruned.deletion_at)));
+        absl::StrCat(dry_run ? "would mark " : "marked ", DescribePrunedPart(pruned.marked, pruned.restore_points),
+                     "; to keep them, prune with a longer --keep before ", FormatMomentTime(pruned.deletion_at)));
   return lines;
 }
 
 nlohmann::json PruneToJson(const PruneResult& pruned, const char* type, bool dry_run) {
   return {{"type", type},
           {"dry_run", dry_run},
-          {"oldest_moment", MomentTimeOrNull(pruned.oldest)},
+          {"oldest_moment", JsonTimeOrNull(pruned.oldest)},
           {"deleted", pruned.deleted.objects},
           {"deleted_bytes", pruned.deleted.bytes},
-          {"deleted_moments", pruned.deleted.moments},
-          {"deleted_from", MomentTimeOrNull(pruned.deleted.first)},
-          {"deleted_to", MomentTimeOrNull(pruned.deleted.last)},
+          {"deleted_moments", pruned.deleted.restore_points},
+          {"deleted_from", JsonTimeOrNull(pruned.deleted.first)},
+          {"deleted_to", JsonTimeOrNull(pruned.deleted.last)},
           {"noted", pruned.marked.objects},
           {"noted_bytes", pruned.marked.bytes},
-          {"noted_moments", pruned.marked.moments},
-          {"noted_from", MomentTimeOrNull(pruned.marked.first)},
-          {"noted_to", MomentTimeOrNull(pruned.marked.last)},
-          {"deletion_at", MomentTimeOrNull(pruned.deletion_at)},
+          {"noted_moments", pruned.marked.restore_points},
+          {"noted_from", JsonTimeOrNull(pruned.marked.first)},
+          {"noted_to", JsonTimeOrNull(pruned.marked.last)},
+          {"deletion_at", JsonTimeOrNull(pruned.deletion_at)},
           {"held", pruned.is_held},
           {"withdrawn", pruned.withdrawn}};
 }
 
-void WarnOfHeldMoments(const PruneResult& pruned) {
+void WarnOfHeldRestorePoints(const PruneResult& pruned) {
   if (!pruned.is_held) return;
-  PrintTrouble(absl::StrCat("--keep ", FormatRetention(pruned.keep), " deletes more than half of the moments, ",
-                            pruned.marked.moments, " of ", pruned.moments - pruned.deleted.moments,
+  PrintTrouble(absl::StrCat("--keep ", FormatRetention(pruned.keep), " deletes more than half of the restore points, ",
+                            pruned.marked.restore_points, " of ", pruned.restore_points - pruned.deleted.restore_points,
                             ", so that waits a week, until ", FormatMomentTime(pruned.deletion_at),
                             ". Check --keep and the clock; if both are right, `backup prune --grace` waits less"));
 }

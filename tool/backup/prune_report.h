@@ -13,7 +13,7 @@ namespace slipstream {
 std::vector<std::string> DescribePrune(const PruneResult& pruned, bool dry_run);
 // Returns the fields of docs/reference/json.md.
 nlohmann::json PruneToJson(const PruneResult& pruned, const char* type, bool dry_run);
-// Prints a warning if more than half of the moments are marked.
-void WarnOfHeldMoments(const PruneResult& pruned);
+// Prints a warning if more than half of the restore points are marked.
+void WarnOfHeldRestorePoints(const PruneResult& pruned);
 
 }  // namespace slipstream

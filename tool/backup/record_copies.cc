@@ -72,10 +72,11 @@ struct CopyingWrite {
   }
 };
 
-absl::StatusOr<CheckpointsOfMoment> ReadStoredCheckpoints(const OpenedBackup& backup, const MomentSummary& moment) {
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, moment, PartitionRanges()));
+absl::StatusOr<CheckpointsOfRestorePoint> ReadStoredCheckpoints(const OpenedBackup& backup,
+                                                                const RestorePointSummary& restore_point) {
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, restore_point, PartitionRanges()));
   SLIP_ASSIGN_OR_RETURN(OffsetsByGroup groups, ReadGroups(*backup.store, plan, TransactionLedger()));
-  CheckpointsOfMoment checkpoints;
+  CheckpointsOfRestorePoint checkpoints;
   for (const char* const group : {kRestoreCheckpointsGroup, kAppendCheckpointsGroup})
     for (const auto& [to, position] : groups[group])
       if (std::optional<RestoreCheckpoint> checkpoint = ParseRestoreCheckpoint(position.metadata))
@@ -107,12 +108,12 @@ class CopyTracer {
     return present;
   }
 
-  absl::StatusOr<std::vector<std::string>> KeepOne(size_t moment, RecordSets& chosen) {
+  absl::StatusOr<std::vector<std::string>> KeepOne(size_t restore_point, RecordSets& chosen) {
     std::vector<std::string> warnings;
     if (std::ranges::all_of(chosen, [](const auto& each) { return each.second.empty(); })) return warnings;
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(restore_point));
     const std::string life = request_.LifeOf(*then);
-    SLIP_ASSIGN_OR_RETURN(const RecordSets stored, ReadLife(moment));
+    SLIP_ASSIGN_OR_RETURN(const RecordSets stored, ReadLife(restore_point));
     for (auto& [name, records] : chosen) {
       if (stored.contains(name)) DropSecondPlaces(life, name.partition, stored.at(name), records);
       const RecordSet suspects = FindSuspects(life, name.partition, records);
@@ -146,7 +147,7 @@ class CopyTracer {
     }
   }
 
-  // A restore from a moment that this backup lacks may have copied any of the records before its own.
+  // A restore from a restore point that this backup lacks may have copied any of the records before its own.
   void AddIfUnknownRestore(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {
     if (checkpoint.first <= Offset{0} || request_.backup.FindPoint(checkpoint.point) != nullptr) return;
     Add({into, partition,
@@ -171,30 +172,31 @@ class CopyTracer {
 
   // Reads the newest life first, since copies lie in the life of their originals or in a later one.
   absl::Status ReadLives() {
-    SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
-                          request_.moments.FindLastWith(request_.topic, request_.backup.history.moments.size()));
+    SLIP_ASSIGN_OR_RETURN(
+        std::optional<size_t> last,
+        request_.restore_points.FindLastWith(request_.topic, request_.backup.history.restore_points.size()));
     const bool has_other_life =
         std::ranges::any_of(writes_, [&](const CopyingWrite& write) { return write.noted.life != own_life_; });
     while (last) {
-      SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(*last));
+      SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(*last));
       if (has_other_life || request_.IsSameTopic(then)) SLIP_RETURN_IF_ERROR(ReadLife(*last).status());
       SLIP_ASSIGN_OR_RETURN(last, request_.FindEarlierLife(*last));
     }
     return absl::OkStatus();
   }
 
-  // Adds the writes into the moment's life. Returns what the backup has of it, if it has originals or copies.
-  absl::StatusOr<RecordSets> ReadLife(size_t moment) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtMoment* const then, request_.At(moment));
+  // Adds the writes into the restore point's life. Returns what the backup has of it, if it has originals or copies.
+  absl::StatusOr<RecordSets> ReadLife(size_t restore_point) {
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request_.At(restore_point));
     const std::string life = request_.LifeOf(*then);
     if (life != own_life_ && !then->described.id.IsZero()) {
-      for (const auto& [to, checkpoint] : CheckpointsAt(moment))
+      for (const auto& [to, checkpoint] : CheckpointsAt(restore_point))
         if (to.topic == request_.topic && checkpoint.target_topic_id == then->described.id)
           SLIP_RETURN_IF_ERROR(AddStoredWrites(life, to.partition, checkpoint));
     }
     const auto is_of_life = [&](const CopyingWrite& write) { return write.noted.life == life || write.into == life; };
     if (std::ranges::none_of(writes_, is_of_life)) return RecordSets();
-    SLIP_ASSIGN_OR_RETURN(RecordSets stored, request_.FindStoredOffsets(moment));
+    SLIP_ASSIGN_OR_RETURN(RecordSets stored, request_.FindStoredOffsets(restore_point));
     for (CopyingWrite& write : writes_)
       if (write.noted.life == life && write.is_whole && write.copied.empty())
         write.copied = CommonRecords(write.noted.records, stored[{request_.topic, write.partition}]);
@@ -202,16 +204,17 @@ class CopyTracer {
   }
 
   // Damaged groups must not keep the records from coming back.
-  const CheckpointsOfMoment& CheckpointsAt(size_t moment) {
-    const auto [found, is_new] = stored_checkpoints_.try_emplace(moment);
+  const CheckpointsOfRestorePoint& CheckpointsAt(size_t restore_point) {
+    const auto [found, is_new] = stored_checkpoints_.try_emplace(restore_point);
     if (!is_new) return found->second;
-    absl::StatusOr<CheckpointsOfMoment> read = ReadStoredCheckpoints(request_.backup, request_.SummaryOf(moment));
+    absl::StatusOr<CheckpointsOfRestorePoint> read =
+        ReadStoredCheckpoints(request_.backup, request_.SummaryOf(restore_point));
     if (read.ok())
       found->second = *std::move(read);
     else
       PrintTrouble(
           absl::StrCat("records that earlier restores or appends wrote may be duplicated, since their checkpoints in ",
-                       request_.AtFlagOf(moment), " cannot be read: ", read.status().message()));
+                       request_.AtFlagOf(restore_point), " cannot be read: ", read.status().message()));
     return found->second;
   }
 
@@ -289,9 +292,9 @@ absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest&
 }
 
 absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
-                                                      StoredCheckpoints& stored_checkpoints, size_t moment,
+                                                      StoredCheckpoints& stored_checkpoints, size_t restore_point,
                                                       RecordSets& chosen) {
-  return CopyTracer(request, earlier, stored_checkpoints).KeepOne(moment, chosen);
+  return CopyTracer(request, earlier, stored_checkpoints).KeepOne(restore_point, chosen);
 }
 
 }  // namespace slipstream

@@ -16,10 +16,10 @@
 
 namespace slipstream {
 
-// The checkpoints of restores and appends in the backup's groups, by moment. The topics of a run share them, since each
-// moment costs a download.
-using CheckpointsOfMoment = std::multimap<TopicPartition, RestoreCheckpoint>;
-using StoredCheckpoints = std::map<size_t, CheckpointsOfMoment>;
+// The checkpoints of restores and appends in the backup's groups, by restore point. The topics of a run share them,
+// since each restore point costs a download.
+using CheckpointsOfRestorePoint = std::multimap<TopicPartition, RestoreCheckpoint>;
+using StoredCheckpoints = std::map<size_t, CheckpointsOfRestorePoint>;
 
 // Returns the records of each life that the topic has now, also as copies of copies. They have no `at_target`.
 absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest& request, const EarlierWrites& earlier,
@@ -27,7 +27,7 @@ absl::StatusOr<std::vector<EarlierWrite>> FindPresentCopies(const AppendRequest&
 
 // Keeps one place of each record that `chosen` has twice. Returns warnings about those that may still be duplicated.
 absl::StatusOr<std::vector<std::string>> KeepOnePlace(const AppendRequest& request, const EarlierWrites& earlier,
-                                                      StoredCheckpoints& stored_checkpoints, size_t moment,
+                                                      StoredCheckpoints& stored_checkpoints, size_t restore_point,
                                                       RecordSets& chosen);
 
 }  // namespace slipstream

@@ -41,8 +41,8 @@ constexpr int64_t kCopySearchBytesMin = 16 << 20;
 // The brokers' default for offset.metadata.max.bytes, and what a checkpoint's numbers may gain while its append runs.
 constexpr size_t kAppendCheckpointBytesMax = 4096, kAppendCheckpointGrowthBytes = 160;
 
-// The topics whose records end in one moment.
-struct AppendOfMoment {
+// The topics whose records end in one restore point.
+struct AppendOfRestorePoint {
   std::map<std::string, AppendChoice> topics;  // by their names at the target
   std::optional<PlannedRestore> planned;
   TransactionLedger ledger;
@@ -106,12 +106,12 @@ absl::Status CheckCheckpointsFit(const AppendChoice& choice) {
   return absl::OkStatus();
 }
 
-// A range, or a loss in several steps, has records of several moments.
+// A range, or a loss in several steps, has records of several restore points.
 std::string DescribeAppendedRecords(const AppendChoice& choice) {
   const std::string since = FormatMomentTime(choice.since->time);
   if (choice.is_same_topic) return absl::StrCat("that it has deleted since ", since);
-  if (choice.since == choice.moment) return absl::StrCat("of the topic as it was at ", since);
-  return absl::StrCat("that the topic had between ", since, " and ", FormatMomentTime(choice.moment->time));
+  if (choice.since == choice.restore_point) return absl::StrCat("of the topic as it was at ", since);
+  return absl::StrCat("that the topic had between ", since, " and ", FormatMomentTime(choice.restore_point->time));
 }
 
 // One run of `restore --append`. It plans and checks all topics before it writes to one.
@@ -159,15 +159,15 @@ class ClusterAppendRun {
     co_return absl::OkStatus();
   }
 
-  // The newest moment may lack a topic that was deleted, so the names come from the target too.
+  // The newest restore point may lack a topic that was deleted, so the names come from the target too.
   absl::StatusOr<MirroredTopics> SelectTopics() const {
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags_));
     std::set<std::string> known;
-    if (const MomentSummary* const summary = backup_.Choose(flags_.at)) {
-      SLIP_ASSIGN_OR_RETURN(const Moment moment,
-                            WithBackupExitCode(ReadMoment(backup_.catalog, *summary), ExitCode::kCannotStart));
-      for (const auto& [name, described] : moment.source.topics) known.insert(name);
+    if (const RestorePointSummary* const summary = backup_.Choose(flags_.at)) {
+      SLIP_ASSIGN_OR_RETURN(const RestorePoint restore_point,
+                            WithBackupExitCode(ReadRestorePoint(backup_.catalog, *summary), ExitCode::kCannotStart));
+      for (const auto& [name, described] : restore_point.source.topics) known.insert(name);
     }
     for (const std::string& name : TopicFilter::Offered(target_.metadata()))
       if (config_.names.Of(name) == name) known.insert(name);
@@ -194,19 +194,20 @@ class ClusterAppendRun {
   absl::Status ChooseAll(const MirroredTopics& names) {
     std::set<std::string> topics;
     for (const auto& [from, to] : names) topics.insert(from);
-    TopicMoments moments(backup_.catalog, backup_.history, std::move(topics));
+    TopicRestorePoints restore_points(backup_.catalog, backup_.history, std::move(topics));
     StoredCheckpoints stored_checkpoints;
     std::vector<std::string> remarks;
     for (const auto& [from, to] : names) {
       if (!in_use_.contains(to))
         return CannotStart(absl::NotFoundError(absl::StrCat(
             "the target has no topic ", to, "; restore it without --append, or leave it out with --exclude")));
-      SLIP_ASSIGN_OR_RETURN(AppendChoice choice, ChooseAppend({backup_, moments, target_, from, in_use_.at(to), flags_},
-                                                              stored_checkpoints));
+      SLIP_ASSIGN_OR_RETURN(
+          AppendChoice choice,
+          ChooseAppend({backup_, restore_points, target_, from, in_use_.at(to), flags_}, stored_checkpoints));
       remarks.insert(remarks.end(), choice.remarks.begin(), choice.remarks.end());
-      if (choice.moment == nullptr) continue;
+      if (choice.restore_point == nullptr) continue;
       if (HasWorkLeft(choice)) SLIP_RETURN_IF_ERROR(CannotStart(CheckTopic(in_use_.at(to), from, choice.described)));
-      AppendOfMoment& append = appends_[choice.moment->entry];
+      AppendOfRestorePoint& append = appends_[choice.restore_point->entry];
       append.topics[to] = std::move(choice);
     }
     const std::string last = appends_.empty() ? remarks.back() : "";
@@ -254,7 +255,7 @@ class ClusterAppendRun {
     co_return co_await target_.Persist(look);
   }
 
-  absl::Status Plan(AppendOfMoment& append) {
+  absl::Status Plan(AppendOfRestorePoint& append) {
     PartitionRanges ranges;
     RecordSets uncounted;
     for (const auto& [name, choice] : append.topics) {
@@ -265,9 +266,9 @@ class ClusterAppendRun {
       }
     }
     const bool resumes = uncounted.size() < ranges.size();
-    SLIP_ASSIGN_OR_RETURN(
-        append.planned,
-        PlannedRestore::OfRanges(backup_, flags_, *append.topics.begin()->second.moment, std::move(ranges), resumes));
+    SLIP_ASSIGN_OR_RETURN(append.planned,
+                          PlannedRestore::OfRanges(backup_, flags_, *append.topics.begin()->second.restore_point,
+                                                   std::move(ranges), resumes));
     const RestorePlan& plan = append.planned->plan;
     SLIP_ASSIGN_OR_RETURN(append.ledger, WithBackupExitCode(ReadLedger(*backup_.store, plan), ExitCode::kCannotStart));
     const auto surveys = SurveyRecords(*backup_.store, plan, append.ledger, uncounted);
@@ -364,12 +365,12 @@ class ClusterAppendRun {
     std::fflush(stdout);
   }
 
-  asio::awaitable<absl::Status> Append(const AppendOfMoment& of_moment) {
-    const PlannedRestore& planned = *of_moment.planned;
+  asio::awaitable<absl::Status> Append(const AppendOfRestorePoint& of_restore_point) {
+    const PlannedRestore& planned = *of_restore_point.planned;
     RestoreTarget::Checkpoints checkpoints;
     RecordSets chosen;
     uint64_t bytes = 0, kept_bytes = 0;
-    for (const auto& [name, choice] : of_moment.topics)
+    for (const auto& [name, choice] : of_restore_point.topics)
       checkpoints.insert(choice.checkpoints.begin(), choice.checkpoints.end());
     for (const auto& [to, checkpoint] : checkpoints) {
       chosen[{checkpoint.source_topic, to.partition}] = checkpoint.append->chosen;
@@ -378,7 +379,7 @@ class ClusterAppendRun {
       if (!IsNewAppend(checkpoint) && all.count > 0)
         kept_bytes += static_cast<uint64_t>(all.bytes / all.count * checkpoint.next.target.value);
     }
-    RestorePointSource whole(*backup_.store, planned.plan, of_moment.ledger, download_bytes_);
+    RestorePointSource whole(*backup_.store, planned.plan, of_restore_point.ledger, download_bytes_);
     RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate, std::move(chosen));
     ClusterAppend append(io_, config_, target_, checkpoints, source);
     RestoreProgress progress(flags_, bytes);
@@ -411,7 +412,7 @@ class ClusterAppendRun {
   asio::io_context io_{1};
   RestoreTarget target_;
   TopicsInUse in_use_;
-  std::map<int64_t, AppendOfMoment> appends_;  // by the entries of their moments
+  std::map<int64_t, AppendOfRestorePoint> appends_;  // by the entries of their restore points
 };
 
 }  // namespace

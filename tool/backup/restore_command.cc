@@ -64,12 +64,12 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       AddListFlag(command, "--group", flags.groups,
                   "the consumer groups, as for --topic (default: all, but none under another topic name)")
           ->check(NotEmpty());
-  CLI::Option* const accepts_gaps = command.add_flag(
-      "--accept-gaps", flags.accepts_gaps, "restore a moment even if some of its records are missing or damaged");
+  CLI::Option* const accepts_gaps =
+      command.add_flag("--accept-gaps", flags.accepts_gaps, "restore even if some records are missing or damaged");
   command
       .add_option_function<std::string>(
           "--on-gap", [&flags](const std::string& choice) { flags.accepts_gaps = choice == "continue"; },
-          "stop: refuse a moment that lacks records (default); continue: same as --accept-gaps")
+          "stop: refuse a restore point that lacks records (default); continue: same as --accept-gaps")
       ->transform(OneOf({"stop", "continue"}))
       ->excludes(accepts_gaps);
   command.add_flag("--dry-run", flags.dry_run,
@@ -79,13 +79,12 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
           ->excludes(log_dir)
           ->excludes(target);
   AddMaxAgeFlag(command, flags.age_max)->needs(check);
-  CLI::Option* const scrub =
-      AddTextFlag(
-          command, "--scrub", flags.scrub,
-          "read today's share of all kept objects instead of one moment; daily runs read each once in this time, "
-          "such as 30d")
-          ->check(Parses(ParseScrubPeriod))
-          ->needs(check);
+  CLI::Option* const scrub = AddTextFlag(command, "--scrub", flags.scrub,
+                                         "read today's share of all kept objects instead of one restore point; daily "
+                                         "runs read each once in this time, "
+                                         "such as 30d")
+                                 ->check(Parses(ParseScrubPeriod))
+                                 ->needs(check);
   for (const char* flag :
        {"--at", "--topic", "--exclude", "--partition", "--group", "--accept-gaps", "--on-gap", "--dry-run"})
     scrub->excludes(command.get_option(flag));

@@ -1,4 +1,4 @@
-// `slipstream restore`: writes a moment of a backup into a running cluster, or into a new log dir.
+// `slipstream restore`: writes a restore point of a backup into a running cluster, or into a new log dir.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -38,10 +38,10 @@ absl::StatusOr<int64_t> ReadRestoreRate(const RestoreFlags& flags);
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags);
 absl::Status RunRestore(const RestoreFlags& flags);
 
-// Restores a moment into a running cluster, and applies its retention there later.
+// Restores a restore point into a running cluster, and applies its retention there later.
 absl::Status RestoreToCluster(const RestoreFlags& flags);
 
-// Restores a moment into a new log dir; with --check or --dry-run it needs none.
+// Restores a restore point into a new log dir; with --check or --dry-run it needs none.
 absl::Status RestoreToLogDir(const RestoreFlags& flags);
 
 }  // namespace slipstream

@@ -47,7 +47,8 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
     lacks_acls |= !described.acls;
   }
   if (lacks_acls)
-    PrintTrouble("this moment has no ACLs: the source had no authorizer, or the backup may not DESCRIBE the cluster");
+    PrintTrouble(
+        "this restore point has no ACLs: the source had no authorizer, or the backup may not DESCRIBE the cluster");
   return absl::OkStatus();
 }
 

@@ -16,8 +16,8 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
                                RestoreOrder& order);
 // Fills them without ACLs, and checks no name. `renamed` has each topic of the plan.
 void AddPlannedTopics(const RestorePlan& plan, const MirroredTopics& renamed, RestoreOrder& order);
-// Downloads the moment's groups, and fills the order's commits and `ledger`. Errors of the store have no exit code.
-// REQUIRES: the order has its topics.
+// Downloads the restore point's groups, and fills the order's commits and `ledger`. Errors of the store have no exit
+// code. REQUIRES: the order has its topics.
 absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, const RestoreFlags& flags,
                                 TransactionLedger& ledger, RestoreOrder& order);
 

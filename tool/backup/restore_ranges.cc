@@ -27,28 +27,30 @@ absl::StatusOr<Timestamp> ParseRangeTime(const std::string& text) {
   return absl::InvalidArgumentError("must be a time, such as '2026-12-22 14:29' or '2h ago'");
 }
 
-// A backup has no index of timestamps. But the records of an earlier moment were written before its time.
-absl::StatusOr<PartitionRanges> SkipMomentsBefore(Timestamp time, const OpenedBackup& backup,
-                                                  const MomentSummary& summary, PartitionRanges ranges) {
+// A backup has no index of timestamps. But the records of an earlier restore point were written before its time.
+absl::StatusOr<PartitionRanges> SkipRestorePointsBefore(Timestamp time, const OpenedBackup& backup,
+                                                        const RestorePointSummary& summary, PartitionRanges ranges) {
   const Timestamp before{std::min(time.value - kRangeClockLeadMs, summary.time.value)};
-  const MomentSummary* const found = MomentAt(backup.history.moments, before, TimeOf(*backup.store));
+  const RestorePointSummary* const found = RestorePointAt(backup.history.restore_points, before, TimeOf(*backup.store));
   if (found == nullptr) return ranges;
-  SLIP_ASSIGN_OR_RETURN(const Moment earlier, ReadMoment(backup.catalog, *found));
-  SLIP_ASSIGN_OR_RETURN(const Moment moment, ReadMoment(backup.catalog, summary));
+  SLIP_ASSIGN_OR_RETURN(const RestorePoint earlier, ReadRestorePoint(backup.catalog, *found));
+  SLIP_ASSIGN_OR_RETURN(const RestorePoint restore_point, ReadRestorePoint(backup.catalog, summary));
   for (auto& [name, range] : ranges) {
     const auto then = earlier.marks.find(name);
     if (then == earlier.marks.end()) continue;
-    const Offset end = std::min(then->second.end, moment.marks.at(name).lineage.EndOf(then->second.lineage.branch));
+    const Offset end =
+        std::min(then->second.end, restore_point.marks.at(name).lineage.EndOf(then->second.lineage.branch));
     range.from = std::clamp(end, range.from, range.to);
   }
   return ranges;
 }
 
 absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindTimeInRanges(Timestamp time, const OpenedBackup& backup,
-                                                                       const MomentSummary& summary,
+                                                                       const RestorePointSummary& summary,
                                                                        const PartitionRanges& ranges) {
-  SLIP_ASSIGN_OR_RETURN(const PartitionRanges searched,
-                        WithBackupExitCode(SkipMomentsBefore(time, backup, summary, ranges), ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(
+      const PartitionRanges searched,
+      WithBackupExitCode(SkipRestorePointsBefore(time, backup, summary, ranges), ExitCode::kCannotStart));
   SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, summary, searched));
   return WithBackupExitCode(FindPlacesOfTime(*backup.store, plan, time), ExitCode::kCannotStart);
 }
@@ -102,14 +104,14 @@ OffsetRange LimitByOffsetFlags(OffsetRange range, const RestoreFlags& flags) {
 }
 
 // Missing offsets next to a time may have had records of the range, so the range includes them.
-absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const MomentSummary& summary,
+absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const RestorePointSummary& summary,
                                               PartitionRanges ranges, Timestamp time) {
   SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(time, backup, summary, ranges));
   for (auto& [name, range] : ranges) range.from = std::clamp(places.at(name).after_earlier, range.from, range.to);
   return ranges;
 }
 
-absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const MomentSummary& summary,
+absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const RestorePointSummary& summary,
                                                  PartitionRanges ranges, const RestoreFlags& flags) {
   if (!flags.from_time.empty()) {
     SLIP_ASSIGN_OR_RETURN(const Timestamp from, ParseRangeTime(flags.from_time));
@@ -130,11 +132,12 @@ absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, con
   return ranges;
 }
 
-absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const MomentSummary& summary,
+absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const RestorePointSummary& summary,
                                        const PartitionRanges& ranges) {
-  SLIP_ASSIGN_OR_RETURN(Moment moment, WithBackupExitCode(ReadMoment(backup.catalog, summary), ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point,
+                        WithBackupExitCode(ReadRestorePoint(backup.catalog, summary), ExitCode::kCannotStart));
   std::vector<TopicPartition> lowered;
-  for (auto& [name, mark] : moment.marks) {
+  for (auto& [name, mark] : restore_point.marks) {
     const auto found = ranges.find(name);
     if (found == ranges.end()) continue;
     const OffsetRange& range = found->second;
@@ -145,17 +148,19 @@ absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const MomentS
     mark.end_is_unknown &= range.to >= mark.end;
   }
   const auto is_chosen = [&](const TopicPartition& each) -> absl::StatusOr<bool> { return ranges.contains(each); };
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, WithBackupExitCode(PlanRestore(backup.catalog, std::move(moment), is_chosen),
-                                                             ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(
+      RestorePlan plan,
+      WithBackupExitCode(PlanRestore(backup.catalog, std::move(restore_point), is_chosen), ExitCode::kCannotStart));
   // A mark does not list the gaps below its start, so a hole there is no sign of a lost entry.
   for (const TopicPartition& name : lowered) plan.partitions.at(name).lacks_ranges = false;
   return plan;
 }
 
 std::string DescribeUnendedTransaction(const TopicPartition& partition, Offset first) {
-  return absl::StrCat(partition.ToString(), ": a transaction from offset ", first.value,
-                      " on is left out, since it has no end in this moment. If a later moment has its commit, --append "
-                      "without --at writes it");
+  return absl::StrCat(
+      partition.ToString(), ": a transaction from offset ", first.value,
+      " on is left out, since it has no end in this restore point. If a later restore point has its commit, --append "
+      "without --at writes it");
 }
 
 }  // namespace slipstream

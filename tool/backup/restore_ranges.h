@@ -21,14 +21,14 @@ std::string RangeFlagsOf(const RestoreFlags& flags);
 // Both return parts of the given ranges, which may be empty.
 OffsetRange LimitByOffsetFlags(OffsetRange range, const RestoreFlags& flags);
 // Downloads the records around each time.
-absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const MomentSummary& summary,
+absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const RestorePointSummary& summary,
                                                  PartitionRanges ranges, const RestoreFlags& flags);
-absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const MomentSummary& summary,
+absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const RestorePointSummary& summary,
                                               PartitionRanges ranges, Timestamp time);
 
-// Plans these partitions from the starts of their ranges, which may lie below those of the moment. The plan has the
-// records after a range too, because they decide how its transactions end.
-absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const MomentSummary& summary,
+// Plans these partitions from the starts of their ranges, which may lie below those of the restore point. The plan has
+// the records after a range too, because they decide how its transactions end.
+absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const RestorePointSummary& summary,
                                        const PartitionRanges& ranges);
 
 // Returns the warning of a write that leaves out an UnendedTransaction.

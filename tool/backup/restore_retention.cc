@@ -32,16 +32,17 @@ struct RetainedTopic {
 
 absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const RestoreTarget::Checkpoints& checkpoints,
                                                                         const OpenedBackup& backup) {
-  std::map<std::string, Moment> moments;  // by the names of their points
+  std::map<std::string, RestorePoint> restore_points;  // by the names of their points
   std::map<std::string, RetainedTopic> topics;
   for (const auto& [partition, checkpoint] : checkpoints) {
     if (checkpoint.step != RestoreStep::kConfigured)
       return absl::FailedPreconditionError(absl::StrCat("the restore of topic ", partition.topic,
                                                         " is not complete; run it again without --apply-retention"));
-    if (!moments.contains(checkpoint.point)) {
-      SLIP_ASSIGN_OR_RETURN(moments[checkpoint.point], ReadMoment(backup.catalog, *backup.FindPoint(checkpoint.point)));
+    if (!restore_points.contains(checkpoint.point)) {
+      SLIP_ASSIGN_OR_RETURN(restore_points[checkpoint.point],
+                            ReadRestorePoint(backup.catalog, *backup.FindPoint(checkpoint.point)));
     }
-    const DescribedTopic& described = moments.at(checkpoint.point).source.topics[checkpoint.source_topic];
+    const DescribedTopic& described = restore_points.at(checkpoint.point).source.topics[checkpoint.source_topic];
     RetainedTopic& topic = topics[partition.topic];
     topic.partitions.push_back(partition);
     topic.retention = RetentionOf(described);
@@ -52,7 +53,7 @@ absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const Re
   }
   if (!topics.empty()) return topics;
   return absl::NotFoundError(
-      "the target has no checkpoint of such a topic from a moment that this backup still has; give --topic, "
+      "the target has no checkpoint of such a topic from a restore point that this backup still has; give --topic, "
       "--topic-prefix and --rename as for the restore");
 }
 

@@ -1,4 +1,4 @@
-// `restore --apply-retention`: gives restored topics the retention of their moment.
+// `restore --apply-retention`: gives restored topics the retention of their restore point.
 #pragma once
 
 #include "mirror/restore/restore_target.h"

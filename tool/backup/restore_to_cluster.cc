@@ -87,8 +87,8 @@ class ClusterRestoreRun {
     if (flags_.applies_retention) {
       for (const std::string& topic : DropCheckpointsOfOtherBackups(checkpoints))
         if (own.contains(topic))
-          PrintTrouble(
-              absl::StrCat(topic, " was restored from a moment that this backup lacks; set its retention yourself"));
+          PrintTrouble(absl::StrCat(
+              topic, " was restored from a restore point that this backup lacks; set its retention yourself"));
       co_return co_await ApplyRestoredRetention(target_, checkpoints, backup_, flags_);
     }
     const absl::StatusOr<std::set<std::string>> shortened = co_await target_.ForgetEmptiedTopics(checkpoints);
@@ -97,7 +97,7 @@ class ClusterRestoreRun {
       if (own.contains(topic))
         target_.Warn(
             absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
-    // Further partitions get the moment of those that were restored before. One that is filled again does not.
+    // Further partitions get the restore point of those that were restored before. One that is filled again does not.
     SLIP_CO_ASSIGN_OR_RETURN(checkpoints,
                              ChosenCheckpoints(checkpoints.empty() ? std::vector<int32_t>() : flags_.partitions));
     DropCheckpointsOfOtherBackups(checkpoints);
@@ -120,7 +120,7 @@ class ClusterRestoreRun {
 
   // Returns the topics that the user may mean: those that --topic selects, or else those that this backup has.
   std::set<std::string> FindOwnTopics(const RestoreTarget::Checkpoints& checkpoints) const {
-    const std::optional<Moment>& newest = backup_.catalog.head().moment;
+    const std::optional<RestorePoint>& newest = backup_.catalog.head().restore_point;
     std::set<std::string> seen, own;
     for (const auto& [partition, checkpoint] : checkpoints) {
       if (!seen.insert(partition.topic).second) continue;
@@ -131,7 +131,7 @@ class ClusterRestoreRun {
     return own;
   }
 
-  // Also drops those of pruned moments. Returns their topics.
+  // Also drops those of pruned restore points. Returns their topics.
   std::set<std::string> DropCheckpointsOfOtherBackups(RestoreTarget::Checkpoints& checkpoints) const {
     std::map<std::string, bool> is_in_backup;  // by point
     std::set<std::string> topics;
@@ -144,7 +144,7 @@ class ClusterRestoreRun {
     return topics;
   }
 
-  // A restore that ended weeks ago must not choose the moment for further topics.
+  // A restore that ended weeks ago must not choose the restore point for further topics.
   absl::Status CheckFurtherTopics(const RestoreTarget::Checkpoints& checkpoints, const RestorePlan& plan) const {
     std::set<std::string> restored;
     for (const auto& [partition, checkpoint] : checkpoints) {
@@ -154,11 +154,11 @@ class ClusterRestoreRun {
     for (const auto& [topic, described] : plan.source.topics)
       if (!restored.contains(topic))
         return absl::FailedPreconditionError(
-            absl::StrCat("topic ", *restored.begin(), " is already restored from an earlier moment, and topic ", topic,
-                         " is not; name only the further topics with --topic, or add --at '",
+            absl::StrCat("topic ", *restored.begin(), " is already restored from an earlier restore point, and topic ",
+                         topic, " is not; name only the further topics with --topic, or add --at '",
                          FormatMomentTime(plan.summary.time), "'"));
     PrintTrouble(
-        "these topics are already restored from an earlier moment, and get no newer records; for those, "
+        "these topics are already restored from an earlier restore point, and get no newer records; for those, "
         "choose another --topic-prefix");
     return absl::OkStatus();
   }
@@ -176,15 +176,15 @@ class ClusterRestoreRun {
                         ExitCode::kDivergence);
   }
 
-  // In the next run, "2h ago" and the default would select a different moment.
-  const MomentSummary* NotedMoment(const RestoreTarget::Checkpoints& checkpoints) const {
+  // In the next run, "2h ago" and the default would select a different restore point.
+  const RestorePointSummary* NotedRestorePoint(const RestoreTarget::Checkpoints& checkpoints) const {
     for (const auto& [partition, checkpoint] : checkpoints)
       if (flags_.at.empty() || checkpoint.words == HashOfWords(flags_.at)) return backup_.FindPoint(checkpoint.point);
     return nullptr;
   }
 
   // The same for "--from-time '2h ago'".
-  PartitionRanges NotedRanges(const RestoreTarget::Checkpoints& checkpoints, const MomentSummary* noted) const {
+  PartitionRanges NotedRanges(const RestoreTarget::Checkpoints& checkpoints, const RestorePointSummary* noted) const {
     PartitionRanges ranges;
     if (noted == nullptr) return ranges;
     const std::string point = backup_.NameOfPoint(*noted), range_flags = RangeFlagsOf(flags_);
@@ -195,7 +195,7 @@ class ClusterRestoreRun {
   }
 
   asio::awaitable<absl::Status> RestoreTopics(const RestoreTarget::Checkpoints& checkpoints) {
-    const MomentSummary* const noted = NotedMoment(checkpoints);
+    const RestorePointSummary* const noted = NotedRestorePoint(checkpoints);
     SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned,
                              PlannedRestore::Make(backup_, flags_, noted, NotedRanges(checkpoints, noted)));
     if (noted != nullptr && noted != backup_.Choose(flags_.at))

@@ -32,7 +32,7 @@ absl::Status CheckDiskSpace(const std::filesystem::path& log_dir, uint64_t bytes
       HumanBytes(static_cast<double>(bytes)), "; choose a larger disk, or fewer topics with --topic"));
 }
 
-// In the next run, "2h ago" and the default would select a different moment.
+// In the next run, "2h ago" and the default would select a different restore point.
 absl::StatusOr<PlannedRestore> PlanOrResume(const OpenedBackup& backup, const RestoreFlags& flags) {
   std::optional<NotedPoint> noted;
   if (!flags.log_dir.empty()) {
@@ -40,16 +40,17 @@ absl::StatusOr<PlannedRestore> PlanOrResume(const OpenedBackup& backup, const Re
   }
   const bool resumes = noted && (flags.at.empty() || flags.at == noted->words);
   if (resumes && backup.FindPoint(noted->name) == nullptr)
-    return WithExitCode(absl::NotFoundError(absl::StrCat(
-                            flags.log_dir,
-                            " holds an unfinished restore of a moment that this backup lacks: it was pruned, or is of "
-                            "another backup. Choose a new directory, or replace it by giving another --at")),
-                        ExitCode::kCannotStart);
+    return WithExitCode(
+        absl::NotFoundError(absl::StrCat(
+            flags.log_dir,
+            " holds an unfinished restore from a restore point that this backup lacks: it was pruned, or is of "
+            "another backup. Choose a new directory, or replace it by giving another --at")),
+        ExitCode::kCannotStart);
   SLIP_ASSIGN_OR_RETURN(PlannedRestore restore,
                         PlannedRestore::Make(backup, flags, resumes ? backup.FindPoint(noted->name) : nullptr));
   if (noted && noted->name != backup.NameOfPoint(restore.plan.summary))
     PrintTrouble(
-        absl::StrCat(flags.log_dir, " holds an unfinished restore of another moment, which this one replaces"));
+        absl::StrCat(flags.log_dir, " holds an unfinished restore of another restore point, which this one replaces"));
   return restore;
 }
 
@@ -57,7 +58,8 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
                    double seconds) {
   if (result.transactions_are_unsure)
     PrintTrouble(
-        "the backup lacks __transaction_state, so a transaction that ended during the moment may be there in part");
+        "the backup lacks __transaction_state, so a transaction that ended while the restore point was taken may be "
+        "there in part");
   if (!flags.groups.empty() && result.groups == 0)
     PrintTrouble("no group that matches --group had offsets in these partitions");
   const char* const outcome = flags.check ? "checked" : "restored";
@@ -132,7 +134,7 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
   if (!result.ok()) return WithBackupExitCode(result.status(), ExitCode::kRuntime);
   if (const size_t lost = restore.lost->count(); lost > 0 && !flags.accepts_gaps)
     return WithExitCode(absl::DataLossError(absl::StrCat("the backup has lost ", Counted(lost, "range", "ranges"),
-                                                         " of this moment; --accept-gaps restores the others")),
+                                                         " of this restore point; --accept-gaps restores the others")),
                         ExitCode::kDivergence);
   if (result->audit) SLIP_RETURN_IF_ERROR(ConcludeRestore(*result->audit));
   PrintRestored(*result, restore, flags, progress.seconds());

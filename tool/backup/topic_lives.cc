@@ -21,15 +21,15 @@ constexpr size_t kLivesListedMax = 20;
 
 absl::StatusOr<TopicLives> TopicLives::Find(const OpenedBackup& backup, bool all) {
   TopicLives lives;
-  const std::optional<Moment>& newest = backup.catalog.head().moment;
+  const std::optional<RestorePoint>& newest = backup.catalog.head().restore_point;
   if (!newest) return lives;
-  lives.has_moment_ = true;
+  lives.has_restore_point_ = true;
   SLIP_ASSIGN_OR_RETURN(std::vector<DeletedTopic> deleted,
                         ListDeletedTopics(backup.catalog, backup.history, all ? SIZE_MAX : kLivesListedMax + 1));
-  // The newest moment may be the last one of a deleted topic.
+  // The newest restore point may be the last one of a deleted topic.
   const auto is_present = [&](const std::string& name) {
     return newest->source.topics.contains(name) && std::ranges::none_of(deleted, [&](const DeletedTopic& each) {
-             return each.last_moment->entry == newest->summary.entry && each.name == name;
+             return each.last_restore_point->entry == newest->summary.entry && each.name == name;
            });
   };
   for (const auto& [name, described] : newest->source.topics) {
@@ -64,7 +64,7 @@ void TopicLives::Take(const DataObject& object) {
 }
 
 void TopicLives::Print(bool is_json) const {
-  if (!is_json && has_moment_) PrintTo(stdout, "\ntopics:{}\n", lives_.empty() ? " none" : "");
+  if (!is_json && has_restore_point_) PrintTo(stdout, "\ntopics:{}\n", lives_.empty() ? " none" : "");
   for (const auto& [topic, is_name_used, bytes] : lives_) {
     int64_t records = 0;
     for (const auto& [name, mark] : topic.marks) records += mark.end - mark.start;
@@ -72,7 +72,7 @@ void TopicLives::Print(bool is_json) const {
     const std::string size =
         absl::StrCat(Counted(partitions, "partition", "partitions"), ", ", IsCompacted(topic.described) ? "up to " : "",
                      Counted(records, "record", "records"), ", ", HumanBytes(static_cast<double>(bytes)));
-    if (is_json && topic.last_moment == nullptr)
+    if (is_json && topic.last_restore_point == nullptr)
       PrintJsonLine({{"type", "topic"},
                      {"topic", topic.name},
                      {"partitions", partitions},
@@ -81,28 +81,29 @@ void TopicLives::Print(bool is_json) const {
     else if (is_json)
       PrintJsonLine({{"type", "deleted_topic"},
                      {"topic", topic.name},
-                     {"last_moment", JsonTime(topic.last_moment->time)},
+                     {"last_moment", JsonTime(topic.last_restore_point->time)},
                      {"created_again", is_name_used},
                      {"partitions", partitions},
                      {"records", records},
                      {"bytes", bytes}});
-    else if (topic.last_moment == nullptr)
+    else if (topic.last_restore_point == nullptr)
       PrintTo(stdout, "{}: {}\n", Printable(topic.name), size);
     else
       PrintTo(stdout, "{}: deleted{}; the old topic is last in --at '{}': {}\n", Printable(topic.name),
-              is_name_used ? " and created again" : "", FormatMomentTime(topic.last_moment->time), size);
+              is_name_used ? " and created again" : "", FormatMomentTime(topic.last_restore_point->time), size);
   }
   if (unlisted_ > 0) PrintTo(stdout, "--all lists {}\n", Counted(unlisted_, "more topic", "more topics"));
   if (has_more_deleted_) PrintTo(stdout, "--all lists more deleted topics\n");
 }
 
-void WarnOfDeletedTopic(const OpenedBackup& backup, const MomentSummary& moment, const std::string& topic,
+void WarnOfDeletedTopic(const OpenedBackup& backup, const RestorePointSummary& restore_point, const std::string& topic,
                         const BackupEvent& deletion, bool exists) {
-  const absl::StatusOr<const MomentSummary*> last = LastMomentBefore(backup.catalog, backup.history, topic, deletion);
-  if (!last.ok() || *last == nullptr || (*last)->entry >= moment.entry) return;
+  const absl::StatusOr<const RestorePointSummary*> last =
+      LastRestorePointBefore(backup.catalog, backup.history, topic, deletion);
+  if (!last.ok() || *last == nullptr || (*last)->entry >= restore_point.entry) return;
   PrintTrouble(absl::StrCat("topic ", topic, " was deleted", exists ? " and created again" : "",
-                            " before this moment; the old one is last in --at '", FormatMomentTime((*last)->time),
-                            "'"));
+                            " before this restore point; the old one is last in --at '",
+                            FormatMomentTime((*last)->time), "'"));
 }
 
 }  // namespace slipstream

@@ -1,4 +1,5 @@
-// The topics in `backup list`: those of the newest moment, and each deleted one that an earlier moment has.
+// The topics in `backup list`: those of the newest restore point,
+// and each deleted one that an earlier restore point has.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -23,20 +24,20 @@ class TopicLives {
 
  private:
   struct Life {
-    DeletedTopic topic;         // its last_moment is nullptr for a topic of the newest moment
-    bool is_name_used = false;  // by the newest moment
+    DeletedTopic topic;         // its last_restore_point is nullptr for a topic of the newest restore point
+    bool is_name_used = false;  // by the newest restore point
     uint64_t bytes = 0;
   };
   void Add(DeletedTopic topic, bool is_name_used);
 
   std::vector<Life> lives_;
   absl::flat_hash_map<std::string, std::vector<size_t>> by_name_;
-  bool has_moment_ = false, has_more_deleted_ = false;
-  size_t unlisted_ = 0;  // of the newest moment
+  bool has_restore_point_ = false, has_more_deleted_ = false;
+  size_t unlisted_ = 0;  // of the newest restore point
 };
 
-// Warns that the moment has a newer topic of this name than an earlier one has, or none any more.
-void WarnOfDeletedTopic(const OpenedBackup& backup, const MomentSummary& moment, const std::string& topic,
+// Warns that the restore point has a newer topic of this name than an earlier one has, or none any more.
+void WarnOfDeletedTopic(const OpenedBackup& backup, const RestorePointSummary& restore_point, const std::string& topic,
                         const BackupEvent& deletion, bool exists);
 
 }  // namespace slipstream

@@ -138,7 +138,7 @@ absl::Status ReadBackupConsumer(ConsumeFlags flags, ConsumeSettings& settings) {
 
 absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) {
   if (!flags.at.empty())
-    return absl::InvalidArgumentError("--at chooses the moment of a backup; --offset takes a time too");
+    return absl::InvalidArgumentError("--at chooses the restore point of a backup; --offset takes a time too");
   std::string servers;
   WrittenSecurity secured;
   ConsumeReaderConfig& config = settings.reader;

@@ -21,12 +21,13 @@ namespace {
 constexpr int64_t kProducerClockLeadMs = 5 * 60'000;
 constexpr int32_t kBackupResponseBytes = 1 << 20, kBackupResponseWaitMs = 100;
 
-// A backup has no index of timestamps. But the records of an earlier moment were written before its time.
+// A backup has no index of timestamps. But the records of an earlier restore point were written before its time.
 absl::Status SkipRecordsBefore(Timestamp time, const std::string& name, BackedUpTopic& topic) {
   const Timestamp before{std::min(time.value - kProducerClockLeadMs, topic.plan.summary.time.value)};
-  const MomentSummary* const summary = MomentAt(topic.backup.history.moments, before, TimeOf(*topic.backup.store));
+  const RestorePointSummary* const summary =
+      RestorePointAt(topic.backup.history.restore_points, before, TimeOf(*topic.backup.store));
   if (summary == nullptr) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const Moment earlier, ReadMoment(topic.backup.catalog, *summary));
+  SLIP_ASSIGN_OR_RETURN(const RestorePoint earlier, ReadRestorePoint(topic.backup.catalog, *summary));
   for (auto& [number, start] : topic.starts) {
     const auto then = earlier.marks.find({name, number});
     if (then == earlier.marks.end()) continue;
@@ -113,10 +114,10 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
   if (const auto deletion = deleted.find(config.topic); deletion != deleted.end())
     WarnOfDeletedTopic(backup, plan.summary, config.topic, deletion->second, !plan.source.topics.empty());
   if (plan.source.topics.empty())
-    return CannotStart(absl::NotFoundError(
-        absl::StrCat("at ", FormatMomentTime(plan.summary.time), " the backup has no ",
-                     config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ",
-                     config.topic, "; `slipstream backup list` shows its topics, and --at chooses an earlier moment")));
+    return CannotStart(absl::NotFoundError(absl::StrCat(
+        "at ", FormatMomentTime(plan.summary.time), " the backup has no ",
+        config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ", config.topic,
+        "; `slipstream backup list` shows its topics, and --at chooses an earlier restore point")));
   SLIP_ASSIGN_OR_RETURN(TransactionLedger ledger,
                         WithBackupExitCode(ReadLedger(*backup.store, plan), ExitCode::kCannotStart));
   BackedUpTopic topic{std::move(backup), std::move(plan), std::move(ledger), {}};

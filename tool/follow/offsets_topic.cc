@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "backup/coordinator_records.h"
-#include "backup/moment.h"
+#include "backup/restore_point.h"
 #include "kraft/requests/client_requests.h"
 #include "log/partition_metadata.h"
 #include "log/record_batch_writer.h"

@@ -83,16 +83,18 @@ RunStatus BackupStatus::Summary() const {
   status.counts = BackupCountsOf(backup_.partitions(), totals);
   if (const AuditWatch* const audits = backup_.audits()) status.audits = {AuditStatus::Of(*audits)};
   BackupFigures& figures = status.backup.emplace(BackupFigures{.spool_bytes = totals.spool_bytes,
-                                                               .moments_held = totals.moments_held,
+                                                               .restore_points_held = totals.restore_points_held,
                                                                .lost_ranges = totals.lost_ranges,
                                                                .damaged_objects = totals.damaged_objects,
-                                                               .moments_damaged = totals.moments_damaged,
+                                                               .restore_points_damaged = totals.restore_points_damaged,
                                                                .scrubbed_bytes = totals.scrubbed_bytes});
   if (totals.damaged_objects > 0) status.flow_troubles.emplace("", TroubleKind::kStoreDamaged);
   figures.age_seconds = std::chrono::duration<double>(std::chrono::system_clock::now() - started_).count();
   if (!totals.newest) return status;
-  figures.newest_moment = std::chrono::system_clock::time_point(std::chrono::milliseconds(totals.newest->time.value));
-  figures.age_seconds = std::max(std::chrono::duration<double>(store_.Now() - *figures.newest_moment).count(), 0.0);
+  figures.newest_restore_point =
+      std::chrono::system_clock::time_point(std::chrono::milliseconds(totals.newest->time.value));
+  figures.age_seconds =
+      std::max(std::chrono::duration<double>(store_.Now() - *figures.newest_restore_point).count(), 0.0);
   figures.partitions_lacking = totals.newest->partitions_lacking;
   return status;
 }

@@ -193,21 +193,20 @@ void WriteReplicas(MetricsWriter& metrics, const RunStatus& status, const Replic
 
 void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
   metrics.Single("slipstream_backup_age_seconds", "gauge",
-                 "Age of the newest moment that can be restored; without one, the time since the start.",
-                 backup.age_seconds);
-  metrics.Single("slipstream_backup_partitions_lacking", "gauge", "Partitions of which that moment lacks records.",
-                 backup.partitions_lacking);
+                 "Age of the newest restore point; without one, the time since the start.", backup.age_seconds);
+  metrics.Single("slipstream_backup_partitions_lacking", "gauge",
+                 "Partitions of which that restore point lacks records.", backup.partitions_lacking);
   metrics.Single("slipstream_backup_spool_bytes", "gauge", "Memory for records that the store does not have yet.",
                  backup.spool_bytes);
   metrics.Single("slipstream_backup_moments_held", "gauge",
-                 "Moments that are marked for deletion, if they are more than half of all; else 0.",
-                 backup.moments_held);
+                 "Restore points that are marked for deletion, if they are more than half of all; else 0.",
+                 backup.restore_points_held);
   metrics.Single("slipstream_backup_lost_ranges", "gauge",
                  "Ranges of records that this run has found missing or damaged in the store.", backup.lost_ranges);
-  metrics.Single("slipstream_backup_damaged_objects", "gauge", "Objects of kept moments that are missing or changed.",
-                 backup.damaged_objects);
-  metrics.Single("slipstream_backup_moments_damaged", "gauge", "Kept moments that lack records because of them.",
-                 backup.moments_damaged);
+  metrics.Single("slipstream_backup_damaged_objects", "gauge",
+                 "Objects of kept restore points that are missing or changed.", backup.damaged_objects);
+  metrics.Single("slipstream_backup_moments_damaged", "gauge", "Kept restore points that lack records because of them.",
+                 backup.restore_points_damaged);
   metrics.Single("slipstream_backup_scrubbed_bytes_total", "counter",
                  "Stored bytes that this run has read and checked.", backup.scrubbed_bytes);
   WriteTargetLag(metrics);

@@ -20,9 +20,9 @@
 namespace slipstream {
 namespace {
 
-std::string NewestMomentText(const BackupFigures& backup) {
-  if (!backup.newest_moment) return "none yet";
-  const auto since_1970 = backup.newest_moment->time_since_epoch();
+std::string NewestRestorePointText(const BackupFigures& backup) {
+  if (!backup.newest_restore_point) return "none yet";
+  const auto since_1970 = backup.newest_restore_point->time_since_epoch();
   return FormatMomentTime(Timestamp{std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count()});
 }
 
@@ -56,8 +56,8 @@ std::string CountsText(const RunStatus& status, std::optional<double> eta_second
                                        HeldUpText(status), AuditTroublesText(status));
   // A backup does not say "caught up": fetched records are safe only once a restore point has them.
   if (status.backup)
-    return absl::StrCat(PartitionsAtTerminal(counts.partitions), lag, ", newest moment ",
-                        NewestMomentText(*status.backup));
+    return absl::StrCat(PartitionsAtTerminal(counts.partitions), lag, ", newest restore point ",
+                        NewestRestorePointText(*status.backup));
   return absl::StrCat(counts.caught_up, "/", counts.partitions, " partitions caught up", lag);
 }
 
@@ -78,7 +78,7 @@ void AddTotalFields(const RunStatus& status, nlohmann::json& line) {
   line["failed"] = status.counts.failed;
   if (status.counts.elsewhere > 0) line["partitions_elsewhere"] = status.counts.elsewhere;
   if (!status.backup) return;
-  const auto& newest = status.backup->newest_moment;
+  const auto& newest = status.backup->newest_restore_point;
   line["newest_moment"] = newest ? nlohmann::json(JsonTime(*newest)) : nlohmann::json();
 }
 
@@ -157,8 +157,8 @@ void ProgressPrinter::Finish(const RunStatus& status, absl::string_view outcome)
     }
     PrintJsonLine(std::move(line));
   } else {
-    if (status.backup && status.backup->newest_moment)
-      PrintTo(stdout, "newest moment: {}\n", NewestMomentText(*status.backup));
+    if (status.backup && status.backup->newest_restore_point)
+      PrintTo(stdout, "newest restore point: {}\n", NewestRestorePointText(*status.backup));
     std::string line = DescribeTotals(outcome, totals);
     if (status.follow)
       absl::StrAppend(&line, ", ", CountedAtTerminal(status.follow->truncated_offsets, "offset", "offsets"),

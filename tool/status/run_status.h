@@ -74,14 +74,14 @@ struct GroupStatus {
 };
 
 struct BackupFigures {
-  std::optional<std::chrono::system_clock::time_point> newest_moment;  // that can be restored
-  double age_seconds = 0;          // of that moment; without one the time since the start
-  int64_t partitions_lacking = 0;  // in that moment
+  std::optional<std::chrono::system_clock::time_point> newest_restore_point;  // that can be restored
+  double age_seconds = 0;          // of that restore point; without one the time since the start
+  int64_t partitions_lacking = 0;  // in that restore point
   uint64_t spool_bytes = 0;
-  uint64_t moments_held = 0;                          // marked for deletion, if they are more than half; else 0
-  uint64_t lost_ranges = 0;                           // that this run has found missing or damaged in the store
-  uint64_t damaged_objects = 0, moments_damaged = 0;  // that are kept
-  uint64_t scrubbed_bytes = 0;                        // since the start
+  uint64_t restore_points_held = 0;                          // marked for deletion, if they are more than half; else 0
+  uint64_t lost_ranges = 0;                                  // that this run has found missing or damaged in the store
+  uint64_t damaged_objects = 0, restore_points_damaged = 0;  // that are kept
+  uint64_t scrubbed_bytes = 0;                               // since the start
 };
 
 // The replicas of a broker in a cluster.

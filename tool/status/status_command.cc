@@ -96,10 +96,10 @@ Row RowOf(const nlohmann::json& partition) {
           Cell(partition, "reason")};
 }
 
-std::string DescribeNewestMoment(const nlohmann::json& status) {
-  if (!status.contains("newest_moment")) return "no moment to restore yet\n";
+std::string DescribeNewestRestorePoint(const nlohmann::json& status) {
+  if (!status.contains("newest_moment")) return "no restore point yet\n";
   const int lacking = status.value("partitions_lacking", 0);
-  return fmt::format("newest moment to restore: {}, {:.0f} s old{}\n", Cell(status, "newest_moment"),
+  return fmt::format("newest restore point: {}, {:.0f} s old{}\n", Cell(status, "newest_moment"),
                      status.value("newest_moment_age_seconds", 0.0),
                      lacking > 0 ? ", lacks records of " + PartitionsAtTerminal(lacking) : "");
 }
@@ -201,7 +201,7 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
                         clusters.value("source", ""), clusters.value("target", "files"));
   if (partitions.empty() && status.value("starting", false))
     text += "still starting: it has found no partition to copy yet; its log has the reason\n";
-  if (status.contains("newest_moment_age_seconds")) text += DescribeNewestMoment(status);
+  if (status.contains("newest_moment_age_seconds")) text += DescribeNewestRestorePoint(status);
   if (status.contains("replicas")) text += DescribeReplicas(status["replicas"]);
   for (const nlohmann::json& rule : status.value("not_enforced", nlohmann::json::array()))
     text += fmt::format("not enforced: {}\n", Printable(rule.get<std::string>()));

@@ -198,14 +198,14 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
         WriteAudit(list, audit, audit.AgeSeconds(status.started, now));
       });
     if (status.backup) {
-      if (status.backup->newest_moment) object.Time("newest_moment", *status.backup->newest_moment);
+      if (status.backup->newest_restore_point) object.Time("newest_moment", *status.backup->newest_restore_point);
       object.Value("newest_moment_age_seconds", status.backup->age_seconds);
       object.Value("partitions_lacking", status.backup->partitions_lacking);
       object.Value("spool_bytes", status.backup->spool_bytes);
-      object.Value("moments_held", status.backup->moments_held);
+      object.Value("moments_held", status.backup->restore_points_held);
       object.Value("lost_ranges", status.backup->lost_ranges);
       object.Value("damaged_objects", status.backup->damaged_objects);
-      object.Value("moments_damaged", status.backup->moments_damaged);
+      object.Value("moments_damaged", status.backup->restore_points_damaged);
       object.Value("scrubbed_bytes", status.backup->scrubbed_bytes);
     }
     if (status.replicas) {

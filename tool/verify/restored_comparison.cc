@@ -121,7 +121,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartit
   co_return result;
 }
 
-// Says beforehand why restored topics may differ from this moment.
+// Says beforehand why restored topics may differ from this restore point.
 void WarnOfOtherRestores(const RestoreTarget::Checkpoints& checkpoints, const BackupSource& backup,
                          const TopicRenaming& names, const std::vector<TopicPartition>& partitions) {
   const std::string point = backup.backup().NameOfPoint(backup.plan().summary);
@@ -134,8 +134,8 @@ void WarnOfOtherRestores(const RestoreTarget::Checkpoints& checkpoints, const Ba
     if (checkpoint.range)
       return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored with ", checkpoint.range_flags));
     if (checkpoint.point == point) continue;
-    const MomentSummary* const other = backup.backup().FindPoint(checkpoint.point);
-    return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored from another moment",
+    const RestorePointSummary* const other = backup.backup().FindPoint(checkpoint.point);
+    return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored from another restore point",
                                      other == nullptr ? "" : "; add --at '" + FormatMomentTime(other->time) + "'"));
   }
 }

@@ -75,7 +75,7 @@ absl::Status VerifyBatches(const VerifyOrder& order, VerifyReport& report) {
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names));
   if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
   SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
-  absl::Status are_sound;  // the backups are recent, and their other moments are whole
+  absl::Status are_sound;  // the backups are recent, and their other restore points are whole
   for (const BackupSource* const backup : backups) {
     PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
     are_sound.Update(backup->damage());
@@ -99,7 +99,8 @@ absl::Status VerifyBatches(const VerifyOrder& order, VerifyReport& report) {
   if (result.ok() && has_backup && !options.records && options.format != "json")
     PrintTo(stdout, "the records themselves were not read; --records does that\n");
   if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())
-    PrintTrouble("this compared the backup's newest moment; if the other side was restored from another one, add --at");
+    PrintTrouble(
+        "this compared the backup's newest restore point; if the other side was restored from another one, add --at");
   return result.ok() ? are_sound : result;
 }
 
@@ -112,7 +113,7 @@ absl::Status CompareSides(const VerifyOrder& order, VerifyReport& report) {
 absl::Status CheckVerifyFlags(const VerifyOptions& options, const VerifiedSide& a, const VerifiedSide& b) {
   const bool has_backup = a.backup || b.backup;
   if (!options.at.empty() && !has_backup)
-    return absl::InvalidArgumentError("--at chooses the moment of a backup, but neither side is one");
+    return absl::InvalidArgumentError("--at chooses the restore point of a backup, but neither side is one");
   if (!options.age_max.empty() && !has_backup)
     return absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one");
   if (options.records && !options.complete && !has_backup && (a.brokers.empty() || b.brokers.empty()))

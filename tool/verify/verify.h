@@ -29,7 +29,7 @@ struct VerifyOptions {
   std::string source_config, target_config;  // they win over `configs`
   std::string format = "human";              // or "json"
   std::vector<std::string> configs;          // files that say how to connect to clusters; a second one is for `b`
-  std::string at;                            // the moment of a backup; "": its newest
+  std::string at;                            // the restore point of a backup; "": its newest
   std::string age_max;
   BackupFlags store;  // how to reach its bucket
 };

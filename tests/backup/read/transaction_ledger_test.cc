@@ -7,7 +7,8 @@
 namespace slipstream {
 namespace {
 
-// One producer that commits transaction after transaction in one partition, and a moment somewhere in its last ones.
+// One producer that commits transaction after transaction in one partition,
+// and a restore point somewhere in its last ones.
 class LedgerHistory {
  public:
   static constexpr int64_t kProducer = 7;

@@ -118,22 +118,22 @@ class DamageSearchTest : public testing::TestWithParam<bool> {
     if (minute == 13) ForkTail(tails_[{"kept", 1}], tails_[{"kept", 1}].end + -20, ++last_branch_);
     // The old states stay for the first object, and name the second one also after a prune has deleted it.
     for (const bool is_kept : {true, false}) entry.objects.push_back(StoreObject(is_kept, entry.first));
-    Moment moment{.summary = {.time = TimeOf(*store_), .entry = entry.first}};
+    RestorePoint restore_point{.summary = {.time = TimeOf(*store_), .entry = entry.first}};
     for (auto& [name, tail] : tails_) {
       if (name.topic != "kept") tail.start = std::max(Offset{0}, tail.end + -30);
       entry.tails[name] = tail;
-      moment.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
+      restore_point.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
       // As in earlier releases it falls with the deleted topic, whose pruned objects then look needed.
-      moment.summary.last_branch = std::max(moment.summary.last_branch, tail.lineage.branch);
+      restore_point.summary.last_branch = std::max(restore_point.summary.last_branch, tail.lineage.branch);
     }
     entry.header = {.number = entry.first,
-                    .time = moment.summary.time,
+                    .time = restore_point.summary.time,
                     .cluster_id = "cluster",
                     .writer = {.first_entry = 1, .id = WriterId(1, 1), .interval_ms = 60'000},
                     .last_branch = last_branch_,
                     .last_state = catalog.LastKnownState()};
-    entry.moments = {moment.summary};
-    catalog.head().AddChanges(moment, entry);
+    entry.restore_points = {restore_point.summary};
+    catalog.head().AddChanges(restore_point, entry);
     if (minute % 3 == 0) catalog.WantState();
     ASSERT_TRUE(catalog.Append(entry).ok());
   }
@@ -165,13 +165,13 @@ class DamageSearchTest : public testing::TestWithParam<bool> {
     return FindDamage(Catalog::Open(*store_).value(), options).value();
   }
 
-  // Returns the entries of the moments whose restore reads each data object.
+  // Returns the entries of the restore points whose restore reads each data object.
   std::map<std::string, std::set<int64_t>> FindReaders() {
     const Catalog catalog = Catalog::Open(*store_).value();
     const BackupHistory history = ReadHistory(catalog).value();
     std::map<std::string, std::set<int64_t>> readers;
-    for (const MomentSummary& summary : history.moments) {
-      const RestorePlan plan = PlanRestore(catalog, ReadMoment(catalog, summary).value(), AnyPartition).value();
+    for (const RestorePointSummary& summary : history.restore_points) {
+      const RestorePlan plan = PlanRestore(catalog, ReadRestorePoint(catalog, summary).value(), AnyPartition).value();
       for (const StoredObject& object : plan.objects) readers[object.name].insert(summary.entry);
     }
     return readers;
@@ -230,16 +230,16 @@ TEST_P(DamageSearchTest, EachOfTwoHundredDamagesIsFound) {
     EXPECT_TRUE(found.objects.contains(is_old_state ? kStateFolder : name));
     if (!readers.contains(name)) continue;
     EXPECT_EQ(found.objects.size(), 1U);
-    EXPECT_TRUE(is_missing ? found.moments == readers.at(name)
-                           : std::ranges::includes(readers.at(name), found.moments));
+    EXPECT_TRUE(is_missing ? found.restore_points == readers.at(name)
+                           : std::ranges::includes(readers.at(name), found.restore_points));
     if (seed >= 50) continue;
-    EXPECT_EQ(Find({.known = found.objects}).moments, found.moments) << "`backup list` reads no records";
+    EXPECT_EQ(Find({.known = found.objects}).restore_points, found.restore_points) << "`backup list` reads no records";
   }
 }
 
-TEST_P(DamageSearchTest, ALostEntrySpoilsTheMomentsUpToTheNextState) {
+TEST_P(DamageSearchTest, ALostEntrySpoilsTheRestorePointsUpToTheNextState) {
   raw_->objects.erase(NumberedName(kLogFolder, 14));
-  EXPECT_EQ(Find({}).moments, (std::set<int64_t>{14, 15}));
+  EXPECT_EQ(Find({}).restore_points, (std::set<int64_t>{14, 15}));
 }
 
 TEST_P(DamageSearchTest, ALaterEntryOrItsWriterMissesTheNewestState) {
@@ -310,7 +310,7 @@ TEST_P(DamageSearchTest, ArchivedObjectsAreNoDamage) {
 
 TEST_P(DamageSearchTest, StagedPartitionsNeedTheRequestsOfARestore) {
   const Catalog catalog = Catalog::Open(*store_).value();
-  const RestorePlan plan = PlanRestore(catalog, *catalog.head().moment, AnyPartition).value();
+  const RestorePlan plan = PlanRestore(catalog, *catalog.head().restore_point, AnyPartition).value();
   std::vector<TopicPartition> partitions;
   uint64_t ranges = 0;
   for (const auto& [name, planned] : plan.partitions) {

@@ -114,7 +114,7 @@ TEST(ProgressPrinterTest, EachCommandAddsItsOwnFigures) {
   EXPECT_THAT(ProgressOf({.counts = counts, .follow = FollowFigures{.awaiting_leader = 2}}),
               ::testing::EndsWith(" lag 7, 2 await their leader, 0 delayed, 1 failed\n"));
   EXPECT_THAT(ProgressOf({.counts = counts, .backup = BackupFigures{}}),
-              ::testing::EndsWith(" 4 partitions, lag 7, 1 failed, newest moment none yet\n"));
+              ::testing::EndsWith(" 4 partitions, lag 7, 1 failed, newest restore point none yet\n"));
 }
 
 }  // namespace

@@ -271,7 +271,8 @@ class BackupSide final : public StoredSide {
   const std::vector<TopicPartition>& partitions() const override { return backup_->partitions(); }
   const SourceDescription& description() const override { return backup_->plan().source; }
 
-  // The catalog has the epochs of a partition's newest history only, and the last batch may lie after the moment.
+  // The catalog has the epochs of a partition's newest history only,
+  // and the last batch may lie after the restore point.
   std::optional<EpochEndOffset> FindLastEpoch(const TopicPartition& partition) const {
     const std::map<TopicPartition, PartitionTail>& tails = backup_->backup().catalog.head().tails;
     const auto tail = tails.find(partition);

@@ -1,4 +1,4 @@
-// Reads the batches that partitions had at the moment of a plan. Those of one partition come in offset order.
+// Reads the batches that partitions had at the restore point of a plan. Those of one partition come in offset order.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -7,13 +7,13 @@
 #include <optional>
 #include <vector>
 
-#include "backup/read/partition_at_moment.h"
+#include "backup/read/partition_at_restore_point.h"
 #include "backup/read/range_reader.h"
 
 namespace slipstream {
 
 // Used on one thread. Blocks.
-class MomentReader {
+class RestorePointReader {
  public:
   struct Batches {
     const TopicPartition* partition = nullptr;
@@ -25,14 +25,15 @@ class MomentReader {
 
   // REQUIRES: the plan has the partitions, and the ranges that are left out have no transactions. All but `starts`
   // outlive this.
-  MomentReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger, const Starts& starts);
-  MomentReader(const MomentReader&) = delete;
-  MomentReader& operator=(const MomentReader&) = delete;
+  RestorePointReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
+                     const Starts& starts);
+  RestorePointReader(const RestorePointReader&) = delete;
+  RestorePointReader& operator=(const RestorePointReader&) = delete;
 
   // Returns the next batches; nullopt: there are none. kDataLoss names what is missing or damaged.
   absl::StatusOr<std::optional<Batches>> Next();
 
-  const std::map<TopicPartition, PartitionAtMoment>& partitions() const { return partitions_; }
+  const std::map<TopicPartition, PartitionAtRestorePoint>& partitions() const { return partitions_; }
 
  private:
   std::optional<Batches> NextLastMarkers();
@@ -40,9 +41,9 @@ class MomentReader {
   const bool passes_damage_;
   RangeReader ranges_;
   std::optional<RangeReader::Read> read_;
-  PartitionAtMoment* untaken_ = nullptr;  // of read_, if the markers before it were returned, but not its batches
-  std::map<TopicPartition, PartitionAtMoment> partitions_;
-  std::map<TopicPartition, PartitionAtMoment>::iterator unfinished_;
+  PartitionAtRestorePoint* untaken_ = nullptr;  // of read_, if the markers before it were returned, but not its batches
+  std::map<TopicPartition, PartitionAtRestorePoint> partitions_;
+  std::map<TopicPartition, PartitionAtRestorePoint>::iterator unfinished_;
   std::vector<std::byte> markers_;
 };
 

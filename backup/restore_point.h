@@ -1,4 +1,4 @@
-// A moment of the source that a backup can restore: its topics, where each partition began and ended, its groups.
+// A restore point, the source at one time: its topics, where each partition began and ended, its groups.
 // Plain data. docs/reference/backup-format.md has the same as JSON.
 #pragma once
 
@@ -42,7 +42,7 @@ struct Lineage {
   bool operator==(const Lineage&) const = default;
 };
 
-// A partition at one moment.
+// A partition at one restore point.
 struct PartitionMark {
   Lineage lineage;
   Offset start, end;  // log start offset and high watermark
@@ -50,28 +50,29 @@ struct PartitionMark {
   Offset earlier_end;
   std::vector<OffsetRange> gaps = {};  // between start and end: the backup did not get these records
   bool end_is_unknown = false;         // no leader confirmed it, or an entry is lost: the source may have had more
-  bool may_be_compacted = false;       // compaction may have removed records between the moment and their copy
+  bool may_be_compacted = false;       // compaction may have removed records between the restore point and their copy
 
   bool is_whole() const { return gaps.empty() && !end_is_unknown; }
-  // The last mark of a deleted topic is later than the rest of its moment. So only its own markers end transactions.
+  // The last mark of a deleted topic is later than the rest of its restore point.
+  // So only its own markers end transactions.
   bool is_last() const { return earlier_end > end; }
   void BecomeLast() { earlier_end = end + 1; }
   bool operator==(const PartitionMark&) const = default;
 };
 
-struct MomentSummary {
-  Timestamp time;                   // by the store's clock; nothing that happened later is in the moment
+struct RestorePointSummary {
+  Timestamp time;                   // by the store's clock; nothing that happened later is in the restore point
   int64_t entry = 0;                // the number of the catalog entry that has it
   int64_t partitions = 0;           // without Kafka's internal topics
   int64_t partitions_lacking = 0;   // that are not whole
-  BranchId last_branch = 0;         // the highest one of its marks, and of those of earlier moments
+  BranchId last_branch = 0;         // the highest one of its marks, and of those of earlier restore points
   std::vector<std::string> groups;  // patterns: the groups that the user wanted
-  bool groups_are_old = false;      // the source did not list them, so they are those of the moment before
+  bool groups_are_old = false;      // the source did not list them, so they are those of the restore point before
 };
 
-struct Moment {
-  MomentSummary summary;
-  // Its groups are empty if the moment has __consumer_offsets: they are read from there.
+struct RestorePoint {
+  RestorePointSummary summary;
+  // Its groups are empty if the restore point has __consumer_offsets: they are read from there.
   SourceDescription source;
   std::map<TopicPartition, PartitionMark> marks;
 };

@@ -1,4 +1,4 @@
-#include "backup/read/partition_at_moment.h"
+#include "backup/read/partition_at_restore_point.h"
 
 #include <algorithm>
 #include <utility>
@@ -18,7 +18,7 @@ bool FollowsGap(const PlannedRange& range, const PartitionMark& mark, Offset rea
   return std::ranges::any_of(mark.gaps, [&](const OffsetRange& gap) { return gap.to > reached && gap.to < range.end; });
 }
 
-std::vector<std::byte> PartitionAtMoment::PassHole(const PlannedRange& range, bool is_lost) {
+std::vector<std::byte> PartitionAtRestorePoint::PassHole(const PlannedRange& range, bool is_lost) {
   std::vector<std::byte> markers;
   if (!is_lost && !FollowsGap(range, mark_, end_)) return markers;
   for (auto& [id, producer] : producers_) {
@@ -29,11 +29,12 @@ std::vector<std::byte> PartitionAtMoment::PassHole(const PlannedRange& range, bo
   return markers;
 }
 
-absl::StatusOr<ByteSpan> PartitionAtMoment::Take(std::span<std::byte> bytes, Offset range_end) {
+absl::StatusOr<ByteSpan> PartitionAtRestorePoint::Take(std::span<std::byte> bytes, Offset range_end) {
   return Walk(bytes, range_end, bytes);
 }
 
-absl::StatusOr<ByteSpan> PartitionAtMoment::Walk(ByteSpan bytes, Offset range_end, std::span<std::byte> writable) {
+absl::StatusOr<ByteSpan> PartitionAtRestorePoint::Walk(ByteSpan bytes, Offset range_end,
+                                                       std::span<std::byte> writable) {
   size_t first = 0, end = 0;
   BatchWalker walker(bytes);
   while (walker.Next()) {
@@ -55,7 +56,7 @@ absl::StatusOr<ByteSpan> PartitionAtMoment::Walk(ByteSpan bytes, Offset range_en
   return bytes.subspan(first);
 }
 
-absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, std::span<std::byte> writable) {
+absl::Status PartitionAtRestorePoint::TakeTransactional(const RecordBatchView& batch, std::span<std::byte> writable) {
   has_transactions_ = true;
   Producer& producer = producers_[batch.producer_id()];
   if (!batch.is_control()) {
@@ -86,7 +87,7 @@ absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, 
   return absl::OkStatus();
 }
 
-std::vector<std::byte> PartitionAtMoment::Finish() {
+std::vector<std::byte> PartitionAtRestorePoint::Finish() {
   std::vector<std::byte> markers;
   const bool ends_early = end_ < mark_.end || mark_.end_is_unknown;
   for (auto& [id, producer] : producers_) {
@@ -101,8 +102,8 @@ std::vector<std::byte> PartitionAtMoment::Finish() {
   return markers;
 }
 
-void PartitionAtMoment::AddMarker(int64_t id, Producer& producer, const Decision* commit,
-                                  std::vector<std::byte>& markers) {
+void PartitionAtRestorePoint::AddMarker(int64_t id, Producer& producer, const Decision* commit,
+                                        std::vector<std::byte>& markers) {
   ++(commit != nullptr ? committed_ : aborted_);
   const Offset offset = std::exchange(end_, end_ + 1);
   const std::vector<std::byte> marker = BuildEndTransactionMarker(
@@ -117,6 +118,8 @@ void PartitionAtMoment::AddMarker(int64_t id, Producer& producer, const Decision
   producer.must_abort = false;
 }
 
-bool PartitionAtMoment::IsOwnMarker(Offset offset) const { return std::ranges::binary_search(own_markers_, offset); }
+bool PartitionAtRestorePoint::IsOwnMarker(Offset offset) const {
+  return std::ranges::binary_search(own_markers_, offset);
+}
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-#include "backup/write/pending_moments.h"
+#include "backup/write/pending_restore_points.h"
 
 #include <absl/container/flat_hash_map.h>
 
@@ -13,7 +13,7 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kPendingPartitionsMax = 200'000;  // of all moments together: about 30 MB with their topics
+constexpr size_t kPendingPartitionsMax = 200'000;  // of all restore points together: about 30 MB with their topics
 
 // Returns true if a later leader wrote records below the end that an earlier one named: the two have different logs.
 bool WasOverwritten(const AskedPartition& asked) {
@@ -23,7 +23,7 @@ bool WasOverwritten(const AskedPartition& asked) {
          });
 }
 
-// The next moment does without the topic, and is whole.
+// The next restore point does without the topic, and is whole.
 bool LacksUnreadableTopic(const AskedPartition& asked) {
   const SourcePartition& partition = *asked.partition;
   return partition.step == CopyStep::kGone && IsInternalTopic(partition.name.topic) && partition.tail.end < asked.end;
@@ -52,7 +52,7 @@ PartitionMark MarkOf(const AskedPartition& asked) {
   for (const OffsetRange& gap : gaps)
     if (const OffsetRange part{std::max(gap.from, mark.start), std::min(gap.to, mark.end)}; part.from < part.to)
       mark.gaps.push_back(part);
-  // Only a record that is newer than the moment can have replaced one that the moment needs.
+  // Only a record that is newer than the restore point can have replaced one that the restore point needs.
   mark.may_be_compacted = partition.compacted_batches > asked.compacted_batches && partition.high_watermark > mark.end;
   return mark;
 }
@@ -61,36 +61,36 @@ void NoteMarked(SourcePartition& partition, const PartitionMark& mark, Timestamp
   TrimTail(partition.tail, mark.start);
   std::erase_if(partition.gaps, [&](const OffsetRange& gap) { return gap.to <= mark.start; });
   if (!mark.is_whole()) return;
-  // Not at each moment, or every entry would have the tails of all idle partitions.
+  // Not at each restore point, or every entry would have the tails of all idle partitions.
   if (IsWorthStoring(partition.tail.complete_at, time, partition.delete_retention)) partition.tail.complete_at = time;
   if (partition.tail.first_copy_bytes < 0) partition.tail.first_copy_bytes = partition.tail.bytes;
 }
 
 }  // namespace
 
-void PendingMoments::Add(AskedMoment moment) {
-  if (!moments_.empty()) {
+void PendingRestorePoints::Add(AskedRestorePoint restore_point) {
+  if (!restore_points_.empty()) {
     absl::flat_hash_map<const SourcePartition*, Offset> ends;
-    for (const AskedPartition& asked : moment.partitions)
+    for (const AskedPartition& asked : restore_point.partitions)
       if (asked.end >= Offset{0}) ends.emplace(asked.partition.get(), asked.end);
-    std::erase_if(moments_, [&](const AskedMoment& earlier) {
+    std::erase_if(restore_points_, [&](const AskedRestorePoint& earlier) {
       return std::ranges::any_of(earlier.partitions, [&](const AskedPartition& asked) {
         const auto end = ends.find(asked.partition.get());
         return end != ends.end() && end->second < asked.end;
       });
     });
   }
-  if (moments_.size() > 2 && moments_.size() * moment.partitions.size() > kPendingPartitionsMax) {
+  if (restore_points_.size() > 2 && restore_points_.size() * restore_point.partitions.size() > kPendingPartitionsMax) {
     size_t number = 0;
-    std::erase_if(moments_, [&](const AskedMoment&) { return number++ % 2 == 1; });
+    std::erase_if(restore_points_, [&](const AskedRestorePoint&) { return number++ % 2 == 1; });
   }
-  moments_.push_back(std::move(moment));
+  restore_points_.push_back(std::move(restore_point));
 }
 
-bool PendingMoments::AddLastMarks(const std::vector<const SourcePartition*>& partitions, Timestamp time) {
+bool PendingRestorePoints::AddLastMarks(const std::vector<const SourcePartition*>& partitions, Timestamp time) {
   const SourcePartition* const first = partitions.front();
-  for (auto moment = moments_.rbegin(); moment != moments_.rend(); ++moment) {
-    std::vector<AskedPartition>& all = moment->partitions;
+  for (auto restore_point = restore_points_.rbegin(); restore_point != restore_points_.rend(); ++restore_point) {
+    std::vector<AskedPartition>& all = restore_point->partitions;
     const auto name_of = [](const AskedPartition& each) -> const TopicPartition& { return each.partition->name; };
     const auto begin = std::ranges::lower_bound(all, first->name, {}, name_of);
     if (begin == all.end() || begin->partition.get() != first) continue;
@@ -106,32 +106,32 @@ bool PendingMoments::AddLastMarks(const std::vector<const SourcePartition*>& par
       each->leader_epoch = {};  // later leaders may have written the rest
       each->is_last = true;
     }
-    moment->moment.summary.time = std::max(moment->moment.summary.time, time);
+    restore_point->restore_point.summary.time = std::max(restore_point->restore_point.summary.time, time);
     return true;
   }
   return false;
 }
 
-std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::time_point now) {
-  while (!moments_.empty()) {
-    AskedMoment& oldest = moments_.front();
-    // The search begins at the partition that has last held the moment up: mostly it still does.
+std::optional<RestorePoint> PendingRestorePoints::TakeComplete(std::chrono::steady_clock::time_point now) {
+  while (!restore_points_.empty()) {
+    AskedRestorePoint& oldest = restore_points_.front();
+    // The search begins at the partition that has last held the restore point up: mostly it still does.
     size_t left = oldest.partitions.size();
     for (; left > 0 && !HoldsUp(oldest.partitions[holder_ % oldest.partitions.size()], now); --left) ++holder_;
     if (left > 0) break;
     if (std::ranges::any_of(oldest.unlisted, [&](const auto& each) { return each->MayBeDeleted(now); })) break;
-    AskedMoment complete = std::move(oldest);
-    moments_.pop_front();
+    AskedRestorePoint complete = std::move(oldest);
+    restore_points_.pop_front();
     if (std::ranges::any_of(complete.partitions, WasOverwritten)) continue;
     if (std::ranges::any_of(complete.partitions, LacksUnreadableTopic)) continue;
     if (!std::ranges::all_of(complete.unlisted, [](const auto& each) { return each->step == CopyStep::kGone; }))
       continue;
     for (const AskedPartition& asked : complete.partitions) {
-      const PartitionMark& mark = complete.moment.marks[asked.partition->name] = MarkOf(asked);
-      NoteMarked(*asked.partition, mark, complete.moment.summary.time);
+      const PartitionMark& mark = complete.restore_point.marks[asked.partition->name] = MarkOf(asked);
+      NoteMarked(*asked.partition, mark, complete.restore_point.summary.time);
     }
-    CountPartitions(complete.moment);
-    return std::move(complete.moment);
+    CountPartitions(complete.restore_point);
+    return std::move(complete.restore_point);
   }
   return std::nullopt;
 }

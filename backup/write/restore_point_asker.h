@@ -1,4 +1,4 @@
-// Asks the source for one moment: its topics, groups, and where each partition begins and ends. The order of the
+// Asks the source for one restore point: its topics, groups, and where each partition begins and ends. The order of the
 // requests lets a restore keep transactions whole: see README.md.
 #pragma once
 
@@ -8,24 +8,24 @@
 #include <string>
 #include <vector>
 
-#include "backup/write/pending_moments.h"
+#include "backup/write/pending_restore_points.h"
 #include "backup/write/source_topics.h"
 
 namespace slipstream {
 
 // Used on one thread, one call at a time.
-class MomentAsker {
+class RestorePointAsker {
  public:
-  // `last`: the newest stored moment, if any. `store` tells the time. The others outlive this.
-  MomentAsker(const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
-              const std::optional<Moment>& last);
+  // `last`: the newest stored restore point, if any. `store` tells the time. The others outlive this.
+  RestorePointAsker(const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
+                    const std::optional<RestorePoint>& last);
 
-  // Fails if the topics change meanwhile, or the source does not tell everything. With `accepts_part` the moment says
-  // instead which partitions or groups are missing. Sets everything but the marks.
-  asio::awaitable<absl::StatusOr<AskedMoment>> Ask(bool accepts_part);
+  // Fails if the topics change meanwhile, or the source does not tell everything. With `accepts_part` the restore point
+  // says instead which partitions or groups are missing. Sets everything but the marks.
+  asio::awaitable<absl::StatusOr<AskedRestorePoint>> Ask(bool accepts_part);
 
  private:
-  asio::awaitable<absl::Status> AskGroups(Moment& moment);
+  asio::awaitable<absl::Status> AskGroups(RestorePoint& restore_point);
   asio::awaitable<absl::Status> AskAllOffsets(std::vector<AskedPartition>& partitions);
   // Sets `field` of each. Leaves out partitions that have failed before, so that their `end` stays -1.
   asio::awaitable<void> AskOffsets(std::vector<AskedPartition*> partitions, Timestamp which,

@@ -1,4 +1,4 @@
-// Finds the moments that lack records because the store has lost ranges or entries.
+// Finds the restore points that lack records because the store has lost ranges or entries.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -18,9 +18,9 @@ class BranchOffsets {
  public:
   void Add(const StoredRange& range);
 
-  // These look at the offsets that a restore of the moment reads.
-  bool HasAllOf(const Moment& moment) const;
-  bool HasAnyOf(const Moment& moment) const;
+  // These look at the offsets that a restore of the restore point reads.
+  bool HasAllOf(const RestorePoint& restore_point) const;
+  bool HasAnyOf(const RestorePoint& restore_point) const;
 
  private:
   // Returns the first stretch of the branch that ends after `offset`; nullptr: there is none.
@@ -35,8 +35,9 @@ struct StoreLosses {
   std::map<int64_t, int64_t> entries;    // that are lost: the first of a series, by its last
 };
 
-// Returns the entries of these moments, from entry `oldest` on. It reads the states, and the entries only where damage
-// begins or ends. So a whole moment between two spoiled states counts as spoiled. Blocks.
-absl::StatusOr<std::set<int64_t>> FindSpoiledMoments(const Catalog& catalog, int64_t oldest, const StoreLosses& losses);
+// Returns the entries of these restore points, from entry `oldest` on. It reads the states, and the entries only where
+// damage begins or ends. So a whole restore point between two spoiled states counts as spoiled. Blocks.
+absl::StatusOr<std::set<int64_t>> FindSpoiledRestorePoints(const Catalog& catalog, int64_t oldest,
+                                                           const StoreLosses& losses);
 
 }  // namespace slipstream

@@ -1,49 +1,50 @@
-#include "backup/write/moment_asker.h"
+#include "backup/write/restore_point_asker.h"
 
 #include <absl/strings/match.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "backup/moment_order.h"
+#include "backup/restore_point_order.h"
 #include "session/wire/messages/list_offsets.h"
 
 namespace slipstream {
 
-MomentAsker::MomentAsker(const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
-                         const std::optional<Moment>& last)
+RestorePointAsker::RestorePointAsker(const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
+                                     const std::optional<RestorePoint>& last)
     : config_(config), source_(source), store_(store) {
   if (!last) return;
   groups_ = last->source.groups;
   last_time_ = last->summary.time;
 }
 
-asio::awaitable<absl::StatusOr<AskedMoment>> MomentAsker::Ask(bool accepts_part) {
+asio::awaitable<absl::StatusOr<AskedRestorePoint>> RestorePointAsker::Ask(bool accepts_part) {
   absl::Status refreshed = co_await source_.AwaitRefresh(/*with_settings=*/true);
   if (!refreshed.ok()) co_return refreshed;
   const uint64_t changes = source_.changes();
-  AskedMoment asked;
-  asked.moment.source.topics = source_.topics();
-  asked.moment.summary.groups = config_.groups;
+  AskedRestorePoint asked;
+  asked.restore_point.source.topics = source_.topics();
+  asked.restore_point.summary.groups = config_.groups;
   const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, partition] : source_.partitions()) {
     if (partition->MayBeDeleted(now)) {
       asked.unlisted.push_back(partition);
-      asked.moment.source.topics.erase(name.topic);
+      asked.restore_point.source.topics.erase(name.topic);
       continue;
     }
     asked.partitions.push_back({.partition = partition,
                                 .leader_epoch = partition->leader_epoch,
                                 .compacted_batches = partition->compacted_batches});
-    asked.moment.summary.last_branch = std::max(asked.moment.summary.last_branch, partition->tail.lineage.branch);
+    asked.restore_point.summary.last_branch =
+        std::max(asked.restore_point.summary.last_branch, partition->tail.lineage.branch);
   }
 
   // Groups come first, so that their offsets are not beyond the ends.
-  const absl::Status groups = co_await AskGroups(asked.moment);
+  const absl::Status groups = co_await AskGroups(asked.restore_point);
   if (!groups.ok() && !accepts_part) co_return Annotate(groups, "the groups");
   const absl::Status offsets = co_await AskAllOffsets(asked.partitions);
   if (!offsets.ok() && (!accepts_part || failed_.size() == asked.partitions.size())) co_return offsets;
-  asked.moment.summary.time = TimeOfNextMoment(last_time_, TimeOf(store_));
+  asked.restore_point.summary.time = TimeOfNextRestorePoint(last_time_, TimeOf(store_));
 
   // ListOffsets names topics, not their ids. And a transaction may have written to a topic that is new.
   refreshed = co_await source_.AwaitRefresh(/*with_settings=*/false);
@@ -53,11 +54,11 @@ asio::awaitable<absl::StatusOr<AskedMoment>> MomentAsker::Ask(bool accepts_part)
   };
   if (source_.changes() != changes && (!accepts_part || std::ranges::any_of(asked.partitions, is_gone)))
     co_return absl::AbortedError("topics are being created or deleted");
-  last_time_ = asked.moment.summary.time;
+  last_time_ = asked.restore_point.summary.time;
   co_return asked;
 }
 
-asio::awaitable<absl::Status> MomentAsker::AskGroups(Moment& moment) {
+asio::awaitable<absl::Status> RestorePointAsker::AskGroups(RestorePoint& restore_point) {
   if (source_.topics().contains(kOffsetsTopic)) co_return absl::OkStatus();
   std::vector<std::string> known;
   for (const auto& [group, offsets] : groups_) known.push_back(group);
@@ -65,12 +66,12 @@ asio::awaitable<absl::Status> MomentAsker::AskGroups(Moment& moment) {
   if (!wanted.ok()) co_return wanted.status();
   absl::StatusOr<OffsetsByGroup> groups = co_await source_.describer().Groups(*wanted, std::move(known));
   if (groups.ok()) groups_ = std::move(groups.value());
-  moment.source.groups = groups_;
-  moment.summary.groups_are_old = !groups.ok();
+  restore_point.source.groups = groups_;
+  restore_point.summary.groups_are_old = !groups.ok();
   co_return groups.status();
 }
 
-asio::awaitable<absl::Status> MomentAsker::AskAllOffsets(std::vector<AskedPartition>& partitions) {
+asio::awaitable<absl::Status> RestorePointAsker::AskAllOffsets(std::vector<AskedPartition>& partitions) {
   failed_.clear();
   first_failure_ = absl::OkStatus();
   std::vector<AskedPartition*> all, of_coordinators, others;
@@ -87,8 +88,8 @@ asio::awaitable<absl::Status> MomentAsker::AskAllOffsets(std::vector<AskedPartit
   co_return first_failure_;
 }
 
-asio::awaitable<void> MomentAsker::AskOffsets(std::vector<AskedPartition*> partitions, Timestamp which,
-                                              Offset AskedPartition::*field) {
+asio::awaitable<void> RestorePointAsker::AskOffsets(std::vector<AskedPartition*> partitions, Timestamp which,
+                                                    Offset AskedPartition::*field) {
   std::vector<OffsetQuery> queries;
   for (AskedPartition* const asked : partitions) {
     if (failed_.contains(asked)) continue;
@@ -109,7 +110,7 @@ asio::awaitable<void> MomentAsker::AskOffsets(std::vector<AskedPartition*> parti
   }
 }
 
-void MomentAsker::Fail(AskedPartition& asked, const absl::Status& why) {
+void RestorePointAsker::Fail(AskedPartition& asked, const absl::Status& why) {
   failed_.insert(&asked);
   const std::string name = asked.partition->name.ToString();
   first_failure_.Update(absl::StartsWith(why.message(), name) ? why : Annotate(why, name));

@@ -1,5 +1,5 @@
-// Turns the stored batches of a partition into those of a moment: leaves out what lies beyond its ends, and ends every
-// transaction as the ledger says. Does no I/O.
+// Turns the stored batches of a partition into those of a restore point: leaves out what lies beyond its ends, and ends
+// every transaction as the ledger says. Does no I/O.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -17,18 +17,18 @@ namespace slipstream {
 // Returns true if the mark lacks offsets between `reached` and the range.
 bool FollowsGap(const PlannedRange& range, const PartitionMark& mark, Offset reached);
 
-class PartitionAtMoment {
+class PartitionAtRestorePoint {
  public:
-  // `partition`, `mark` and `ledger` outlive this. `time`: of the moment.
-  PartitionAtMoment(const TopicPartition& partition, const PartitionMark& mark, const TransactionLedger& ledger,
-                    Timestamp time)
+  // `partition`, `mark` and `ledger` outlive this. `time`: of the restore point.
+  PartitionAtRestorePoint(const TopicPartition& partition, const PartitionMark& mark, const TransactionLedger& ledger,
+                          Timestamp time)
       : partition_(partition), mark_(mark), ledger_(ledger), time_(time) {}
 
   // Call it before Take, or instead of it if the range `is_lost`. Where offsets are missing it returns abort markers
   // for the open transactions, at those offsets: a producer's next marker may be that of another transaction.
   std::vector<std::byte> PassHole(const PlannedRange& range, bool is_lost);
-  // Takes the bytes of the next range, and returns the batches of the moment among them. A commit marker that came too
-  // late becomes an abort marker, in place. kDataLoss: they are no whole batches.
+  // Takes the bytes of the next range, and returns the batches of the restore point among them. A commit marker that
+  // came too late becomes an abort marker, in place. kDataLoss: they are no whole batches.
   absl::StatusOr<ByteSpan> Take(std::span<std::byte> bytes, Offset range_end);
   // The same, but it changes no byte. Only IsOwnMarker then tells that a commit marker counts as an abort marker.
   absl::StatusOr<ByteSpan> TakeUnchanged(ByteSpan bytes, Offset range_end) { return Walk(bytes, range_end, {}); }
