@@ -27,18 +27,6 @@ std::string AsShellWord(const std::string& text) {
   return absl::c_all_of(text, is_plain) ? text : absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
 }
 
-// Returns true if a link has noted in `source` that its topic `copy` came from `original` of `cluster`.
-asio::awaitable<absl::StatusOr<bool>> IsCopyByLink(Admin& source, std::string copy, std::string cluster,
-                                                   std::string original) {
-  const absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> topics = co_await source.ReadOffsets(kSettingsGroup);
-  if (IsWithoutGroups(topics.status())) co_return false;
-  if (!topics.ok()) co_return topics.status();
-  for (const FetchedOffsetsOfTopic& topic : *topics)
-    for (const FetchedOffset& offset : topic.partitions)
-      if (topic.name == copy && NamesLinkOrigin(offset.metadata.value_or(""), cluster, original)) co_return true;
-  co_return false;
-}
-
 }  // namespace
 
 Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
@@ -96,18 +84,10 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUpA
   caller.may_be_compacted = [&] { return MayBeCompacted(from.topic); };
   caller.was_linked = [&]() -> asio::awaitable<absl::StatusOr<bool>> {
     if (config_.names.GetsPrefix(from.topic)) co_return false;
-    const absl::StatusOr<bool> is_copy =
-        co_await IsCopyByLink(source_, from.topic, clusters_.target().cluster_id, partition.target.topic);
-    if (!is_copy.ok()) ReportWait(from, is_copy.status());
-    co_return is_copy;
-  };
-  caller.on_unproven = [&](Offset end) {
-    const std::string text = absl::StrCat(
-        from.ToString(), ": the mirror cannot tell whether the target's records below offset ", end.value,
-        " were copied before the failover, because the source has removed those offsets; they are not saved");
-    if (reported_.insert(text).second)
-      notice_(
-          {.kind = NoticeKind::kPartition, .severity = NoticeSeverity::kWarning, .text = text, .partitions = {from}});
+    const absl::StatusOr<TopicOwners> copies = co_await ReadCopiesByLinks(source_, clusters_.target().cluster_id);
+    if (!copies.ok()) ReportWait(from, copies.status());
+    if (!copies.ok()) co_return copies.status();
+    co_return copies->contains(from.topic) && copies->at(from.topic) == partition.target.topic;
   };
   co_return co_await FindExactCopy(readers_.source, from, readers_.target, partition.target, caller);
 }
@@ -122,32 +102,51 @@ asio::awaitable<bool> Failback::MayBeCompacted(std::string topic) {
   co_return are_compacted_[topic] = policy == settings.end() || IsCompacting(policy->second.value.value_or(""));
 }
 
-asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& partition, MirrorPosition position) {
-  const TopicPartition name = partition.source;
-  const Offset end = position.target_end;
-  UncopiedRange range{.cluster_id = clusters_.target().cluster_id,
-                      .partition = partition.target,
-                      .other_name = name.topic,
-                      .topic_id = partition.target_topic_id.value_or(Uuid{}),
-                      .start = position.ahead_from,
-                      .end = end,
-                      .lost_commits = position.lost_commits};
-  const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(readers_.target, std::move(range));
+asio::awaitable<absl::StatusOr<KeptRecords>> Failback::Keep(TopicPartition source, UncopiedRange range) {
+  const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(readers_.target, range);
   if (absl::IsFailedPrecondition(kept.status()))
     co_return Restate(
         kept.status(), absl::StatusCode::kFailedPrecondition,
         absl::StrCat("the records that were never copied cannot be kept in a file: ", kept.status().message(),
                      "; they are still in the target's log, and nothing is copied behind them; solve that, or name ",
                      "another directory with --uncopied-dir"));
-  if (!kept.ok()) ReportWait(name, kept.status());
+  if (!kept.ok()) ReportWait(source, kept.status());
   if (!kept.ok()) co_return kept.status();
-  const absl::StatusOr<Offset> end_now = co_await readers_.target.ReplicatedEndOf(partition.target);
+  const absl::StatusOr<Offset> end_now = co_await readers_.target.ReplicatedEndOf(range.partition);
   if (!end_now.ok()) co_return end_now.status();
-  if (*end_now != end) {  // the next search keeps the rest
-    const absl::Status grows = absl::UnavailableError("somebody still writes to the target");
-    ReportWait(name, grows);
-    co_return grows;
+  if (*end_now == range.end) co_return *kept;
+  const absl::Status grows = absl::UnavailableError("somebody still writes to the target");
+  ReportWait(source, grows);
+  co_return grows;  // the next search keeps the rest
+}
+
+asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& partition, MirrorPosition position) {
+  const TopicPartition name = partition.source;
+  const UncopiedRange range{.cluster_id = clusters_.target().cluster_id,
+                            .partition = partition.target,
+                            .other_name = name.topic,
+                            .topic_id = partition.target_topic_id.value_or(Uuid{}),
+                            .start = position.ahead_from,
+                            .end = position.target_end,
+                            .lost_commits = position.lost_commits};
+  if (position.unproven_from >= Offset{0}) {
+    UncopiedRange unproven = range;
+    unproven.start = position.unproven_from;
+    unproven.unproven_to = position.ahead_from;
+    const absl::StatusOr<KeptRecords> apart = co_await Keep(name, std::move(unproven));
+    if (!apart.ok()) co_return apart.status();
+    notice_({.kind = NoticeKind::kPartition,
+             .severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(name.ToString(), ": ", apart->records, apart->records == 1 ? " record" : " records",
+                                  " of the target may never have been copied: the source has removed offsets ",
+                                  position.unproven_from.value, " to ", position.ahead_from.value - 1,
+                                  ". The target keeps them, and so does ",
+                                  (apart->log_dir / partition.target.ToString()).string()),
+             .partitions = {name}});
+    if (range.start == range.end) co_return absl::OkStatus();
   }
+  const absl::StatusOr<KeptRecords> kept = co_await Keep(name, range);
+  if (!kept.ok()) co_return kept.status();
   notice_({.kind = NoticeKind::kPartition,
            .text = absl::StrCat(name.ToString(), ": ", kept->records,
                                 kept->records == 1 ? " record of the target was" : " records of the target were",

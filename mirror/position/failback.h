@@ -33,7 +33,8 @@ class Failback {
                                                                         Offset noted);
   // Returns nullopt unless both logs have the same batches at the same offsets, as after a link.
   asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUpAfterLink(const MirroredPartition& partition);
-  // Stores the records that only the target has. Nothing may be copied after them before.
+  // Stores the records that only the target has, and apart from them the unproven ones. Nothing may be copied after
+  // them before.
   asio::awaitable<absl::Status> KeepUncopied(const MirroredPartition& partition, MirrorPosition position);
   bool lacks_checkpoints() const { return opposite_checkpoints_.is_refused(); }
 
@@ -41,6 +42,8 @@ class Failback {
   asio::awaitable<absl::Status> ReadOppositeCheckpoints();                    // calls that overlap share one read
   asio::awaitable<bool> MayBeCompacted(std::string topic);                    // of the source; true if it does not say
   void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once
+  // Fails if the target's log no longer ends with the range.
+  asio::awaitable<absl::StatusOr<KeptRecords>> Keep(TopicPartition source, UncopiedRange range);
 
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;

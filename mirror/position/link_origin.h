@@ -1,9 +1,12 @@
 // Where a link notes which topic a copy came from. A mirror reads that in a failback.
 #pragma once
 
-#include <absl/strings/match.h>
-#include <absl/strings/str_cat.h>
-#include <absl/strings/string_view.h>
+#include <absl/status/statusor.h>
+
+#include <string>
+
+#include "mirror/topic_renaming.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -11,9 +14,8 @@ namespace slipstream {
 inline constexpr char kSettingsGroup[] = "slipstream-mirror-settings";
 inline constexpr char kOriginLine[] = "origin";  // then CLUSTER TOPIC SECONDS
 
-inline bool NamesLinkOrigin(absl::string_view metadata, absl::string_view cluster, absl::string_view topic) {
-  return absl::StrContains(absl::StrCat("\n", metadata),
-                           absl::StrCat("\n", kOriginLine, " ", cluster, " ", topic, " "));
-}
+// Returns the topics of `cluster` that a link has copied from the cluster `origin`, with their names there. A cluster
+// that refuses the group has none.
+asio::awaitable<absl::StatusOr<TopicOwners>> ReadCopiesByLinks(Admin& cluster, std::string origin);
 
 }  // namespace slipstream

@@ -46,7 +46,7 @@ struct LostCommit {
 // 2. Doubled records, records that may be doubled, and has_own_behind break the pairs.
 // 3. After a gap the last epoch is unknown. If the gap's start is known, the position is a jump.
 // 4. An empty target has no last epoch, and no pairs to break.
-// 5. With kAhead the position is a jump, and ahead_from lies below target_end.
+// 5. With kAhead the position is a jump, and ahead_from lies below target_end, or there are unproven records.
 struct MirrorPosition {
   Offset source_next;      // the first record to copy
   LeaderEpoch last_epoch;  // of the batch before it; -1: unknown
@@ -66,6 +66,7 @@ struct MirrorPosition {
   int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
   Offset ahead_from;    // with kAhead: where the target's own records begin
   // With kAhead, after a link.
+  Offset unproven_from;  // the source may have had the records from here to ahead_from, or not; -1: there are none
   std::vector<LostCommit> lost_commits;  // the oldest first
   bool has_only_lost_commits = false;    // consumers see no record from ahead_from on
   bool has_own_end = false;              // no mirror has written the target's last records

@@ -41,10 +41,15 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
 
 // After a failover. No advice to delete anything: these records may be nowhere else.
 std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
-  const std::string records = position.lost_commits.empty()
-                                  ? absl::StrCat("from offset ", position.ahead_from.value, " to ",
-                                                 position.target_end.value - 1, " that were never copied")
-                                  : absl::StrCat("that were never copied: ", DescribeUncopied(position));
+  std::string records;
+  if (!position.lost_commits.empty())
+    records = absl::StrCat("that were never copied: ", DescribeUncopied(position));
+  else if (position.ahead_from < position.target_end)
+    records = absl::StrCat("from offset ", position.ahead_from.value, " to ", position.target_end.value - 1,
+                           " that were never copied");
+  if (position.unproven_from >= Offset{0})
+    absl::StrAppend(&records, records.empty() ? "" : ", and ", "from offset ", position.unproven_from.value, " to ",
+                    position.ahead_from.value - 1, " that may never have been copied");
   return absl::StrCat("the target's ", target.ToString(), " has records ", records,
                       ". After a failover, --start-at common-end keeps them and resumes at offset ",
                       position.source_next.value, " of the source; if source and target are swapped, exchange them");

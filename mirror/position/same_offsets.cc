@@ -83,7 +83,8 @@ class BatchRow {
 };
 
 struct ComparedRows {
-  std::optional<Offset> same_to;  // the end of the last batch that both logs have, before the first one that differs
+  std::optional<Offset> same_to;     // the end of the last batch that both logs have, before the first one that differs
+  std::optional<Offset> differs_at;  // the first batch of the target that is not the source's batch there
   // The source has aborted a transaction whose batches only the target has: compaction has removed them.
   bool has_cleaned_abort = false;
   absl::Status undecided;  // an open transaction hides the rest
@@ -111,12 +112,22 @@ asio::awaitable<absl::StatusOr<ComparedRows>> CompareRows(BatchRow source, Batch
       target.Pop();
     } else {
       const Likeness likeness = Compare(*here, *there);
-      if (likeness == Likeness::kDifferent) co_return rows;
+      if (likeness == Likeness::kDifferent) {
+        rows.differs_at = there->base;
+        co_return rows;
+      }
       if (likeness == Likeness::kSame) rows.same_to = here->next;
       source.Pop();
       target.Pop();
     }
   }
+}
+
+// Returns true if the target's last batch shows that no mirror has written its last records.
+asio::awaitable<absl::StatusOr<bool>> HasOwnEnd(const PartedLogs& logs, bool has_lost_commits) {
+  BatchRow end(logs.target, logs.to, logs.target_end + -1);
+  SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const last, co_await end.First());
+  co_return last != nullptr && (last->is_commit || (last->is_control && has_lost_commits));
 }
 
 // Returns the position at the common end, with all that only the target has.
@@ -132,30 +143,33 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionAtCommonEnd(const Parted
   position.ahead_from = logs.common_end;
   position.has_only_lost_commits = position.has_own_end = !has_more;
   if (!has_more) co_return position;
-  BatchRow end(logs.target, logs.to, logs.target_end + -1);
-  SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const last, co_await end.First());
-  position.has_own_end = last != nullptr && (last->is_commit || (last->is_control && !position.lost_commits.empty()));
+  SLIP_CO_ASSIGN_OR_RETURN(position.has_own_end, co_await HasOwnEnd(logs, !position.lost_commits.empty()));
   co_return position;
 }
 
-// For logs without a common batch: the partition was empty at the failover, or those batches were deleted since.
-// `logs.common_end` is the later one of the two log start offsets.
+// For logs without a common batch: the partition was empty at the failover, or those batches were removed since.
+// The logs have parted at `logs.common_end` or before it, so the target's older records are unproven.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> PositionWithoutCommonBatch(
     const PartedLogs& logs, Offset source_start, const ExactCopyCaller& caller) {
   if (logs.target_start >= logs.target_end) co_return std::nullopt;
   SLIP_CO_ASSIGN_OR_RETURN(const bool was_linked, co_await caller.was_linked());
   if (!was_linked) co_return std::nullopt;
-  const bool may_be_compacted = co_await caller.may_be_compacted();  // then the source may have had any of them
-  const Offset own_from = may_be_compacted ? logs.target_end : std::min(logs.common_end, logs.target_end);
-  if (logs.target_start < own_from) caller.on_unproven(own_from);
+  const Offset own_from = std::clamp(logs.common_end, logs.target_start, logs.target_end);
   const absl::StatusOr<bool> has_own = co_await HasRecords(logs.target, logs.to, own_from, logs.target_end);
-  if (!has_own.ok()) co_return has_own.status();
-  if (!*has_own) co_return std::nullopt;
+  const absl::StatusOr<bool> has_unproven = co_await HasRecords(logs.target, logs.to, logs.target_start, own_from);
+  if (const absl::Status read = has_own.ok() ? has_unproven.status() : has_own.status(); !read.ok()) {
+    caller.on_open(read);
+    co_return read;
+  }
+  if (!*has_own && !*has_unproven) co_return std::nullopt;
   MirrorPosition position{.source_next = source_start, .last_epoch = {}, .target_end = logs.target_end, .producer = {}};
   position.is_jump = true;
-  position.has_gap = source_start > Offset{0};  // the logs may have parted before
+  // The source may have deleted records of its own. As in CompareLogs, a copy that ends at its start lacks nothing.
+  position.has_gap = source_start > Offset{0} && source_start != logs.target_end;
   position.question = OpenQuestion::kAhead;
-  position.ahead_from = own_from;
+  position.ahead_from = *has_own ? own_from : logs.target_end;
+  if (*has_unproven) position.unproven_from = logs.target_start;
+  SLIP_CO_ASSIGN_OR_RETURN(position.has_own_end, co_await HasOwnEnd(logs, /*has_lost_commits=*/false));
   co_return std::optional(std::move(position));
 }
 
@@ -171,6 +185,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
   const Offset start = std::max(source_start, target_start), end = std::min(source_end, target_end);
   std::optional<Offset> same_to;
+  Offset parted_by = std::max(start, source_end);  // the source has never had the target's batches from here on
   // What only one of them has is mostly short, so look near the end first.
   for (int64_t back = 1; !same_to && start < end; back *= 8) {
     const Offset at = std::max(start, end + -back);
@@ -182,11 +197,12 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
       co_return rows->undecided;
     }
     same_to = rows->same_to;
+    parted_by = rows->differs_at.value_or(parted_by);
     if (at > start) continue;
     if (!same_to && rows->has_cleaned_abort) same_to = start;
     break;
   }
-  const PartedLogs logs{source,     target,       std::move(from), std::move(to),          same_to.value_or(start),
+  const PartedLogs logs{source,     target,       std::move(from), std::move(to),          same_to.value_or(parted_by),
                         source_end, target_start, target_end,      caller.may_be_compacted};
   if (!same_to) co_return co_await PositionWithoutCommonBatch(logs, source_start, caller);
   SLIP_CO_ASSIGN_OR_RETURN(MirrorPosition position, co_await PositionAtCommonEnd(logs));

@@ -17,13 +17,11 @@ struct ExactCopyCaller {
   std::function<asio::awaitable<bool>()> may_be_compacted;  // says that of the source's topic
   // Says whether a link has noted that it copied the target's topic to the source.
   std::function<asio::awaitable<absl::StatusOr<bool>>()> was_linked;
-  // Gets the offset below which nothing shows whether the source ever had the target's records.
-  std::function<void(Offset end)> on_unproven;
 };
 
 // Returns where the target continues after the last batch that both logs have at the same offsets. The question is
 // kAhead if the target has records after it, or lost commits. Without such a batch it is kAhead if the caller knows of
-// a link, and the target has records at offsets that the source has not deleted; otherwise the result is nullopt.
+// a link, and the target has records; otherwise the result is nullopt.
 // kUnavailable also while an open transaction hides where they part. `caller` outlives the call.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(PartitionReader& source,
                                                                              TopicPartition from,

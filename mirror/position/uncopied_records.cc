@@ -20,6 +20,7 @@ namespace slipstream {
 namespace {
 
 constexpr char kRenamedTopicsFile[] = "renamed-topics";  // in a log dir; each entry is a topic and its other name
+constexpr char kUnprovenDirectory[] = "unproven";
 
 absl::StatusOr<OtherTopicNames> ReadOtherNames(const std::filesystem::path& log_dir) {
   OtherTopicNames names;
@@ -89,6 +90,7 @@ class RangeWriter {
   }
 
   bool IsInRange(const RecordBatchView& batch) const {
+    if (range_.unproven_to >= Offset{0} && batch.base_offset() >= range_.unproven_to) return batch.is_control();
     if (batch.next_offset() > range_.start) return true;
     const auto first = first_offsets_.find(batch.producer_id());
     return batch.is_transactional() && first != first_offsets_.end() && batch.next_offset() > first->second;
@@ -188,9 +190,10 @@ asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::Keep(PartitionRead
 asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::KeepInOrder(PartitionReader& reader,
                                                                           const UncopiedRange& range) {
   const std::string name = range.cluster_id.empty() ? "cluster" : range.cluster_id;  // old brokers name none
+  const std::filesystem::path parent = range.unproven_to >= Offset{0} ? directory_ / kUnprovenDirectory : directory_;
   // A topic that was created again has other records at the same offsets, and gets a log dir of its own.
   for (int number = 1;; ++number) {
-    const std::filesystem::path log_dir = directory_ / (number == 1 ? name : absl::StrCat(name, "-", number));
+    const std::filesystem::path log_dir = parent / (number == 1 ? name : absl::StrCat(name, "-", number));
     const absl::StatusOr<LogManager*> logs = Open(log_dir, range.cluster_id);
     if (!logs.ok() && DirectoryLock::IsHeld(SystemFileIo(), log_dir))
       co_return Restate(logs.status(), absl::StatusCode::kUnavailable);

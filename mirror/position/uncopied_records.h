@@ -1,6 +1,7 @@
 // Keeps the records that only the old source of a copy has, after an unplanned failover: in a log dir that `dump`,
 // `verify`, `produce` and Kafka's own tools read. There is one for each cluster that had such records, named after its
-// id. A later failover adds to it.
+// id. A later failover adds to it. Unproven records have such log dirs in `unproven`, so that nobody replays them by
+// mistake.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -28,6 +29,9 @@ struct UncopiedRange {
   Uuid topic_id;           // zero: unknown
   Offset start, end;
   std::vector<LostCommit> lost_commits;  // their batches before `start` belong to it too
+  // -1: none. Otherwise the range holds unproven records, up to here. Of its later batches only the markers are kept,
+  // which end their transactions.
+  Offset unproven_to = Offset{-1};
 };
 
 // The names that renamed topics have in the cluster that lacks the records, by their names in the log dir.

@@ -211,6 +211,6 @@ class Moves:
         self._operator.run("the failback", ["mirror", "--source", new.bootstrap, "--target", old.bootstrap, *link.selection, "--quiet",
                                             "--start-at", "common-end", "--uncopied-dir", uncopied, "--until", "caught-up"], families)
         self._watch.until_clean("records", f"{old.name} after the failback", of_old)
-        for log_dir in sorted(uncopied.glob("*/")):  # without faults, since it may repeat records after a kill
+        for log_dir in sorted(set(uncopied.glob("*/")) - {uncopied / "unproven"}):  # without faults, since it may repeat records after a kill
             self._operator.insist("produce --from-log-dir", ["produce", "--bootstrap-server", new.bootstrap, "--from-log-dir", log_dir])
         self._watch.until_clean("records", f"{new.name} with the saved records", of_new)

@@ -185,11 +185,17 @@ class FailbackTest(TwoLeadersTestCase):
         self.assertIn("2 records written", self.replay(self.mirror("--start-at", "common-end")).stdout)
 
     def test_logs_without_a_common_batch_are_judged_by_the_links_note(self):
-        """The copy was empty at the failover, or the clusters have deleted the common records since."""
+        """The copy was empty at the failover, or the clusters have removed the common records since. Records in doubt are kept apart."""
         common, late, after = ([plain(f"{word} {number}") for number in range(3)] for word in ("common", "late", "after"))
-        cases = [  # both logs, their log start offsets, the saved records, and the offset below which the mirror cannot tell
-            (late, [], 0, 0, late, None), (late, after, 0, 0, late, None), (common + late, common + after, 3, 3, late, None),
-            (common + late, common + after, 0, 4, late[1:], 4), (common + late, common + after + after, 0, 6, [], 6)]
+        rows, commit, abort = [row(7, 0), row(7, 1)], marker(7, COMMIT), aborted_by_promote(7)
+        cases = [  # both logs, their log start offsets, the records that were never copied, and the unproven ones
+            (late, [], 0, 0, late, []), (late, after, 0, 0, late, []), (common + late, common + after, 3, 3, late, []),
+            (common + late, common + after, 0, 4, late[1:], common + late[:1]), (common + late, common + after + after, 0, 6, [], common + late),
+            (common + late, common + after + after, 0, 7, [], common + late),
+            ([*rows, commit], [*rows, abort, *after], 0, 3, [], [*rows, commit]),
+            ([*rows, commit, *late], [*rows, abort, *after], 0, 2, late, [*rows, commit]),
+            ([*rows, commit], [*rows[:1], abort, *after], 0, 1, [rows[1], commit], [rows[0], commit]),
+            (common + late, [None] * 4 + after, 0, 0, late[1:], common + late[:1]), (common + late, [None] * 6 + after, 0, 0, [], common + late)]
         self.target = self.with_logs(self.target, {"orders": [case[0] for case in cases]})
         self.source = self.with_logs(self.source, {"parted": [case[1] for case in cases]})
         for number, (_, _, old_start, new_start, _, _) in enumerate(cases):
@@ -199,15 +205,21 @@ class FailbackTest(TwoLeadersTestCase):
         self.assertNotIn("never copied", self.mirror(*flags, expected=EXIT_RUNTIME).stderr, "no link has noted an origin")
         cluster = re.search(r"cluster.id=(\S+)", (self.target.log_dir / "meta.properties").read_text())[1]
         self.source.commit("slipstream-mirror-settings", "parted", 0, 0, f"own retention.ms=-1\norigin {cluster} orders 1\n")
-        self.assertIn("that were never copied", self.mirror(*flags, expected=EXIT_RUNTIME).stderr)
+        refused = self.mirror(*flags, expected=EXIT_RUNTIME).stderr
         run = self.mirror(*flags, "--start-at", "common-end")
         self.replay(run)
-        unproven = {int(number): int(end) for number, end in re.findall(r"parted-(\d): the mirror cannot tell .* below offset (\d+)", run.stderr)}
-        for number, (old, new, old_start, new_start, saved, unproven_to) in enumerate(cases):
+        replayed = [list(self.source.read("parted", number).values()) for number in range(len(cases))]
+        (apart,) = set(re.findall(r"and so does (.*/unproven/.*)/orders-\d+", run.stderr))
+        self.check(EXIT_DONE, "produce", "--bootstrap-server", self.source.proxy.address, "--from-log-dir", apart)
+        counts = {int(number): int(count) for number, count in re.findall(r"parted-(\d+): (\d+) records? of the target may never", run.stderr)}
+        for number, (old, new, old_start, new_start, saved, unproven) in enumerate(cases):
             with self.subTest(number):
-                self.assertEqual(list(self.source.read("parted", number).values()), committed(new[new_start:] + saved))
-                self.assertEqual(list(self.target.read("orders", number).values()), committed(old[old_start:] + new[new_start:]))
-                self.assertEqual(unproven.get(number), unproven_to)
+                (question,) = re.findall(rf"parted-{number} is not mirrored any more: .*", refused)
+                self.assertEqual(("were never copied" in question, "may never have been copied" in question), (bool(saved), bool(unproven)))
+                self.assertEqual(counts.get(number, 0), len(committed(unproven)))
+                self.assertEqual(replayed[number][sum(map(bool, new[new_start:])):], committed(saved))
+                self.assertEqual(list(self.source.read("parted", number).values())[len(replayed[number]):], committed(unproven))
+                self.assertEqual(list(self.target.read("orders", number).values())[len(old) - old_start:], committed(new[new_start:]))
 
     def test_older_records_are_not_read(self):
         """The producer's previous transaction lies before them."""
