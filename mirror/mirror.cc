@@ -29,6 +29,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       clusters_(tasks_, config_, notice_),
       origins_(tasks_, config_, clusters_.source(), clusters_.target(), notice_),
       earlier_copies_(config_, clusters_.subscription(), origins_, notice_),
+      target_only_topics_(tasks_, config_, clusters_, origins_, notice_),
       naming_(config_, notice_),
       control_(tasks_, config_, clusters_, origins_, notice_),
       preparer_(tasks_, config_, clusters_, origins_, partitions_, control_, notice_),
@@ -199,6 +200,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   const MirroredTopics wanted = co_await WithoutReturning(selected);
   const TopicOwners noted = origins_.NotedOwners();
   co_await earlier_copies_.Remember(noted);
+  co_await target_only_topics_.Report(wanted);
   const MirroredTopics topics = copied_ = naming_.Decide(wanted, noted);
   MirroredTopics without_loops = topics;
   std::erase_if(without_loops,

@@ -14,6 +14,7 @@
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "mirror/topics/purge_follower.h"
+#include "mirror/topics/target_only_topics.h"
 #include "mirror/visit_pace.h"
 
 namespace slipstream {
@@ -107,6 +108,7 @@ class Mirror final : private Subscription::Events {
   MirrorClusters clusters_;
   TopicOrigins origins_;
   EarlierCopies earlier_copies_;
+  TargetOnlyTopics target_only_topics_;
   CopyNaming naming_;
   MirroredPartitions partitions_;
   CopyControl control_;

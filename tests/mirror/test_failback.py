@@ -64,6 +64,10 @@ def committed(log):
     return [batch.value.decode() for at, batch in enumerate(batches) if not batch.attributes & CONTROL and is_committed(at)]
 
 
+def cluster_id(cluster):
+    return re.search(r"cluster.id=(\S+)", (cluster.log_dir / "meta.properties").read_text())[1]
+
+
 class Failover:
     """The two logs of a partition. Each producer has committed one transaction before, so its sequence does not begin at 0."""
 
@@ -203,8 +207,7 @@ class FailbackTest(TwoLeadersTestCase):
             self.source.delete_records("parted", number, new_start)
         flags = ("--exclude", "orders", "--rename", "parted=orders", "--on-gap", "continue")
         self.assertNotIn("never copied", self.mirror(*flags, expected=EXIT_RUNTIME).stderr, "no link has noted an origin")
-        cluster = re.search(r"cluster.id=(\S+)", (self.target.log_dir / "meta.properties").read_text())[1]
-        self.source.commit("slipstream-mirror-settings", "parted", 0, 0, f"own retention.ms=-1\norigin {cluster} orders 1\n")
+        self.source.commit("slipstream-mirror-settings", "parted", 0, 0, f"own retention.ms=-1\norigin {cluster_id(self.target)} orders 1\n")
         refused = self.mirror(*flags, expected=EXIT_RUNTIME).stderr
         run = self.mirror(*flags, "--start-at", "common-end")
         self.replay(run)
@@ -220,6 +223,17 @@ class FailbackTest(TwoLeadersTestCase):
                 self.assertEqual(replayed[number][sum(map(bool, new[new_start:])):], committed(saved))
                 self.assertEqual(list(self.source.read("parted", number).values())[len(replayed[number]):], committed(unproven))
                 self.assertEqual(list(self.target.read("orders", number).values())[len(old) - old_start:], committed(new[new_start:]))
+
+    def test_a_failback_names_the_topics_that_only_the_target_has(self):
+        self.fail_over([plain("common")], [plain("common"), plain("after")])
+        for topic in "new", "unselected":
+            self.target.create(topic)
+        self.assertNotIn("only the target has", self.mirror().stderr, "it is no failback")
+        for group, note in ("settings", "origin {} orders 1\n"), ("origins", "{0} 1,ended={0}"):
+            with self.subTest(group):
+                self.source.commit(f"slipstream-mirror-{group}", "orders", 0, 0, note.format(cluster_id(self.target)))
+                self.assertEqual(re.findall("only the target has (.*?), and", self.mirror("--exclude", "unselected").stderr), ["topic new"])
+                self.source.commit(f"slipstream-mirror-{group}", "orders", 0, 0, "")
 
     def test_older_records_are_not_read(self):
         """The producer's previous transaction lies before them."""
