@@ -261,6 +261,7 @@ asio::awaitable<std::chrono::nanoseconds> Link::BetweenRefreshes() {
   look_at_ = now + std::ssize(partitions()) * kPausePerLook;
   positions_.BeginWhereLeading();
   ends_.AskLeaders();
+  parts_.linked.SetTroubles(partitions_.FindTroubles(parts_.linked)).IgnoreError();  // the next look tries again
   co_return kLookAnyway;
 }
 

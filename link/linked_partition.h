@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 
 #include "link/records/linked_log.h"
@@ -54,6 +55,13 @@ struct LinkedPartition {
     Detach();
     if (!why.ok()) search_at = std::chrono::steady_clock::now() + kSearchPositionAgain;
     copy.BecomeFindingPosition(std::move(why));
+  }
+
+  // Returns why it is not copied, without the advice after the first semicolon. That may be to delete the copy, which a
+  // failover must keep.
+  std::string ReasonWithoutAdvice() const {
+    const std::string reason(copy.reason().message());
+    return reason.substr(0, reason.find(';'));
   }
 
   // What the source said last. Stays when it does not respond any more.

@@ -32,6 +32,7 @@ constexpr char kFinishedLine[] = "#finished ";  // then TOPIC and the words of P
 constexpr char kReplicasLine[] = "#replicas ";  // then TOPIC PARTITION BROKER...; likewise
 constexpr char kEndsLine[] = "#ends ";          // then TOPIC END,END..., after its kFinishedLine; likewise
 constexpr char kLostLine[] = "#lost ";          // then TOPIC PARTITION TOPIC-ID END BROKER...; likewise
+constexpr char kTroubleLine[] = "#trouble ";    // then TOPIC TEXT; likewise
 
 // Returns the brokers that the words from `first` on name; none if one of them is no number.
 std::vector<BrokerId> ParseBrokerWords(const std::vector<std::string>& words, size_t first) {
@@ -127,6 +128,11 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
     }
     if (absl::ConsumePrefix(&line, kLostLine)) {
       ParseLostLine(absl::StrSplit(line, ' '), found.content.lost);
+      continue;
+    }
+    if (absl::ConsumePrefix(&line, kTroubleLine)) {
+      const std::pair<std::string, std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 1));
+      found.content.troubles[words.first] = words.second;
       continue;
     }
     if (absl::ConsumePrefix(&line, kReplicasLine)) {
@@ -331,7 +337,16 @@ LinkedTopics::Starts LinkedTopics::StartsOf(const std::string& topic) const {
   return found == content_.starts.end() ? Starts() : found->second;
 }
 
+absl::Status LinkedTopics::SetTroubles(Troubles troubles) {
+  for (auto& [name, text] : troubles) std::ranges::replace(text, '\n', ' ');
+  if (troubles == content_.troubles) return absl::OkStatus();
+  Content changed = content_;
+  changed.troubles = std::move(troubles);
+  return Replace(std::move(changed));
+}
+
 absl::Status LinkedTopics::Replace(Content content) {
+  std::erase_if(content.troubles, [&content](const auto& topic) { return !content.topics.contains(topic.first); });
   std::erase_if(content.starts, [&content](const auto& topic) { return !content.topics.contains(topic.first); });
   content.has_cut_over_begun = content.has_cut_over_begun && !content.topics.empty();
   if (content == content_) return absl::OkStatus();
@@ -373,6 +388,7 @@ absl::Status LinkedTopics::Write(const Content& content) {
   for (const auto& [partition, each] : content.lost)
     absl::StrAppend(&text, kLostLine, partition.topic, " ", partition.partition, " ", each.topic_id.ToString(), " ",
                     each.end.value, " ", PrintBrokerWords(each.replicas), "\n");
+  for (const auto& [name, why] : content.troubles) absl::StrAppend(&text, kTroubleLine, name, " ", why, "\n");
   absl::Status lost;
   bool is_written = false;
   for (const std::filesystem::path& path : paths_) {

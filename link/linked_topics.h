@@ -92,11 +92,18 @@ class LinkedTopics {
   absl::Status NoteStarts(const std::map<std::string, Starts>& topics);  // those that it knows stay
   Starts StartsOf(const std::string& topic) const;
 
+  // Why linked topics are not being copied, in one line each. A link that starts without its source cannot find that
+  // out.
+  using Troubles = std::map<std::string, std::string>;
+  const Troubles& troubles() const { return content_.troubles; }
+  absl::Status SetTroubles(Troubles troubles);
+
  private:
   struct Content {
     std::map<std::string, LinkedTopic> topics;
     std::map<std::string, TopicSettings> own_settings;  // by topic; of linked ones and others
     std::map<std::string, Starts> starts;               // of linked topics
+    Troubles troubles;                                  // likewise
     PromotedTopics promoted, finished;
     WantedReplicas wanted_replicas;
     LostPartitions lost;

@@ -162,6 +162,7 @@ class CutOver {
   // For a cut-over without the source: tells how far the copies were behind when the source last responded, and what an
   // audit finds.
   asio::awaitable<absl::Status> TellWhatMayBeLost();
+  void TellOfEarlierTroubles() const;  // that an earlier run of the link has noted, and this one cannot see
   void TellOfUnknown(const TransactionsByProducer& transactions) const;
   asio::awaitable<void> TellOfLateRecords();  // in topics that were promoted before
 

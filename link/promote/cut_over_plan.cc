@@ -123,10 +123,24 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
                        " partitions since the link was started: nobody knows how many records they lack"));
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
   TellOfFindings(report, "handed over as it is: ");
+  TellOfEarlierTroubles();
   for (const std::string& line : NameUncreated(report)) tell_(line);
   if (const std::optional<std::string> unwritable = DescribeUnwritable())
     tell_(absl::StrCat(*unwritable, "; start that broker if producers with acks=all have to wait"));
   co_return absl::OkStatus();
+}
+
+void CutOver::TellOfEarlierTroubles() const {
+  constexpr size_t kNamedMax = 50;
+  LinkedTopics::Troubles troubles = parts_.linked.troubles();
+  for (const auto& [name, partition] : link_.partitions())
+    if (partition->copy.needs_help()) troubles.erase(partition->copy.target.topic);  // the audit names it
+  std::vector<std::string> names;
+  for (const auto& [copy, why] : troubles)
+    if (fresh_.Has(copy)) names.push_back(copy);
+  if (names.empty()) return;
+  tell_(absl::StrCat("handed over as it is: the link had stopped copying ", ListSomeNames(names, kNamedMax), " (",
+                     troubles.at(names.front()), ")"));
 }
 
 void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {

@@ -338,7 +338,9 @@ void LinkAudit::AddReason(AuditItem& item) const {
   }
   if (partition == nullptr) return;
   const MirroredPartition& copy = partition->copy;
-  if (!copy.reason().ok()) item.detail = std::string(copy.reason().message());
+  const bool is_too_late = !order_.asks_source || order_.moment == Moment::kAfterCutOver;  // to copy anything again
+  if (!copy.reason().ok())
+    item.detail = is_too_late ? partition->ReasonWithoutAdvice() : std::string(copy.reason().message());
   // The partition had no position when the audit began, and the link copies it by itself. So promote waits for it.
   const bool begins = copy.state() == MirrorState::kRunning || copy.state() == MirrorState::kFindingPosition;
   if (item.cause == Cause::kNoNote && begins && order_.asks_source && order_.moment != Moment::kAfterCutOver) {

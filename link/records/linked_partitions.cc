@@ -48,6 +48,26 @@ MirrorTotals LinkedPartitions::Totals() const {
   return totals;
 }
 
+LinkedTopics::Troubles LinkedPartitions::FindTroubles(const LinkedTopics& linked) const {
+  LinkedTopics::Troubles troubles;
+  for (const auto& [copy, link] : linked.topics()) {
+    const auto noted = linked.troubles().find(copy);
+    auto each = partitions_.lower_bound({link.source_topic, 0});
+    bool has_any = false, all_run = true;
+    for (; each != partitions_.end() && each->first.topic == link.source_topic; ++each) {
+      const LinkedPartition& partition = *each->second;
+      if (partition.copy.target.topic != copy) continue;
+      has_any = true;
+      // Until its last batch is compared, a running partition may still diverge.
+      all_run = all_run && partition.copy.state() == MirrorState::kRunning && !partition.last_batch;
+      if (partition.copy.needs_help() && !troubles.contains(copy))
+        troubles[copy] = absl::StrCat(each->first.ToString(), ": ", partition.ReasonWithoutAdvice());
+    }
+    if (noted != linked.troubles().end() && !(has_any && all_run)) troubles[copy] = noted->second;
+  }
+  return troubles;
+}
+
 void LinkedPartitions::Stop(LinkedPartition& partition, MirrorState state, absl::Status why) {
   partition.Detach();
   if (const HostedPartition* const hosted = leadership_.Led(partition.copy.target))

@@ -28,6 +28,8 @@ class LinkedPartitions {
   LinkedPartition& FindOrAdd(const TopicPartition& source, const std::string& target_topic);
   bool HasChanged(const std::string& topic) const;  // true: this run has written to its copy
   MirrorTotals Totals() const;
+  // Returns the troubles of the linked topics. A noted one stays until all partitions of its topic are copied again.
+  LinkedTopics::Troubles FindTroubles(const LinkedTopics& linked) const;
 
   // Copies the partition no more, and tells the user. In a failback, a diverged topic that this run has not written to
   // goes back to its brokers.

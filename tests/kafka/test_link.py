@@ -227,9 +227,16 @@ class LinkTest(AuthorizedLinkTestCase):
         dry_run = ("mirror", "promote", "--target-config", config, "--without-source", "--dry-run")
         self.assertRegex(self.check(EXIT_DONE, *dry_run).stdout, r"\nthe source last responded \d+ s ago: 0 records were still to be copied")
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        other = self.start("lead", "--log-dir", self.work / "another", "--listen", address, "--generate", "lost:2:1kB")
+        link = self.link(config, "lost", source=address)
+        wait_until(lambda: "#trouble lost" in (self.work / "survivor" / "slipstream-linked-topics").read_text(), lambda: f"the note of {link}")
+        self.assertRegex(self.check(EXIT_DONE, *dry_run).stdout, r"handed over as it is: .* or the source is another cluster\)")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        other.kill()
         link = self.link(config, "lost", source=address)  # leads without its source
         wait_until(lambda: self.target.driver.leaders("lost") == [OURS] * 2, "the lead")
-        self.assertIn("\nthe source has not responded for 2 of 2 partitions since", self.check(EXIT_DONE, *dry_run).stdout)
+        self.assertRegex(self.check(EXIT_DONE, *dry_run).stdout,
+                         r"\nthe source has not responded for 2 of 2 partitions since(?s:.*)had stopped copying lost \(lost-0: .* another cluster\)")
         # Not the admin client's end_offsets(): that would look for the old leader even when it has left.
         copied = sum(p["records"] for p in self.target.driver.consume("lost"))
         refused = self.check(EXIT_RUNTIME, "mirror", "promote", "--target-config", config)

@@ -41,6 +41,21 @@ TEST(LinkedTopics, KeepTheFirstStartsOfAFailback) {
   EXPECT_TRUE(linked.StartsOf("a").empty());
 }
 
+TEST(LinkedTopics, KeepTheTroublesOfLinkedTopics) {
+  const TempDir dir;
+  {
+    LinkedTopics linked;
+    ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+    ASSERT_EQ(linked.Add({{"a", {"cluster-1", "a", Uuid{1, 2}}}}), absl::OkStatus());
+    ASSERT_EQ(linked.SetTroubles({{"a", "a-0: in two\nlines"}, {"unlinked", "why"}}), absl::OkStatus());
+  }
+  LinkedTopics linked;
+  ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(linked.troubles(), (LinkedTopics::Troubles{{"a", "a-0: in two lines"}}));
+  ASSERT_EQ(linked.Remove({"a"}), absl::OkStatus());
+  EXPECT_TRUE(linked.troubles().empty());
+}
+
 TEST(LinkedTopics, ACutOverIsOnUntilAllTopicsHaveLeft) {
   const TempDir dir;
   {
