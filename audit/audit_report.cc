@@ -36,7 +36,7 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
      "check the patterns, the exclusions and the DESCRIBE permission"},
     {Cause::kNotAtSource, "not-at-source", Verdict::kShort, "the source has nothing to copy under this name",
      "check the name"},
-    {Cause::kTopicMissing, "topic-missing", Verdict::kShort, "the copy lacks the topic",
+    {Cause::kTopicMissing, "topic-missing", Verdict::kShort, "the topic has no copy",
      "check its name at the copy, and copy it"},
     {Cause::kTopicReplaced, "topic-replaced", Verdict::kShort, "the topic was deleted and created again",
      "find out which side has the records that you need, and copy from there"},

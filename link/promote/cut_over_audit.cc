@@ -33,6 +33,14 @@ bool OnlyLacksWhatIsNew(const AuditReport& report, const LinkedPartitions::Map& 
   });
 }
 
+// The audit's remedy for a missing topic is about its name. A link knows the real reason, which the line has.
+absl::string_view RemedyInLink(const AuditLine& line, const Link& link) {
+  const auto first = link.partitions().find({line.example.name, 0});
+  if (line.example.cause != Cause::kTopicMissing || first == link.partitions().end()) return line.Remedy();
+  const bool has_diverged = first->second->copy.state() == MirrorState::kDiverged;
+  return has_diverged && link.config().failback ? "let a mirror continue it" : "solve that";
+}
+
 bool ProvesAllRecords(const AuditReport& report) {
   return report.Count(ItemKind::kPartition, Verdict::kProven) > 0 &&
          std::ranges::all_of(report.items, [](const AuditItem& item) {
@@ -142,8 +150,8 @@ absl::Status CutOver::Refusal(const AuditReport& report, bool counts_lag) const 
   absl::Status first;
   for (const AuditLine& line : SummarizeItems(report.items)) {
     if (!line.example.fails || (!counts_lag && line.example.verdict() == Verdict::kBehind)) continue;
-    const std::string text =
-        absl::StrCat(line.Describe(), "; ", line.Remedy(), ", or accept it with --excuse ", line.example.Label());
+    const std::string text = absl::StrCat(line.Describe(), "; ", RemedyInLink(line, link_),
+                                          ", or accept it with --excuse ", line.example.Label());
     if (first.ok())
       first = absl::FailedPreconditionError(text);
     else

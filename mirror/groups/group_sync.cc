@@ -18,6 +18,8 @@ constexpr std::chrono::seconds kLookAtTargetInterval{10};  // its groups expire,
 // A partition may begin or jump under a group that does not commit. So its offsets are compared again, at this rate.
 constexpr std::chrono::microseconds kRestPerOffset{200};
 constexpr size_t kOffsetsForGroup = 8;  // a group itself takes as long as this many offsets
+// A broker that has left, such as a link, stays in the metadata until the next refresh. And coordinators move.
+constexpr std::chrono::seconds kQuietGroupOutage{10};
 
 // Does not depend on the order.
 size_t FingerprintOfOffsets(const FetchedOffsetsOfGroup& group) {
@@ -45,7 +47,7 @@ GroupSync::GroupSync(TaskGroup& owner, const MirrorConfig& config, const Cluster
       target_(tasks_, config, target, partitions_, groups_),
       pause_(tasks_),
       round_pause_(tasks_),
-      failure_(notice, "offsets of consumer groups are not up to date") {}
+      failure_(notice, "offsets of consumer groups are not up to date", kQuietGroupOutage) {}
 
 void GroupSync::BeginPassSoon() {
   begin_soon_ = true;
