@@ -232,7 +232,8 @@ class PromoteByTopicTest(TopicsTestCase):
         self.driver.stop_load("wave-straggling")
         self.driver.produce("wave-live", 10, first=100)
         self.assertEqual(self.driver.end_offsets("wave-moved"), [120])
-        self.assertIn("--excuse topic:wave-straggling", self.promote(back_config, expected=EXIT_RUNTIME).stderr)
+        self.assertRegex(self.promote(back_config, expected=EXIT_RUNTIME).stderr,
+                         r"the topic has no copy \(.*still written to.*\); solve that, or accept it with --excuse topic:wave-straggling")
         returned = self.promote(back_config, extra=("--excuse", "topic:wave-straggling")).stdout
         self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (--failback)", returned)
         self.assertEqual(back.wait(60), EXIT_DONE, str(back))
