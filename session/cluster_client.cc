@@ -26,6 +26,9 @@ constexpr size_t kBrokersComparedMax = 16;
 // For a first connection to each broker. One that needs longer is treated as down.
 constexpr std::chrono::seconds kIntroductionTimeout{3};
 
+// Older metadata counts after this time without any other: the cluster may have been restored to an earlier state.
+constexpr std::chrono::seconds kOlderMetadataPatience{30};
+
 // A normal start takes less time.
 constexpr std::chrono::seconds kReportTroubleAfter{1};
 
@@ -64,6 +67,31 @@ absl::StatusOr<ClusterMetadata> Read(const MetadataResponse& response, const End
   if (!known_id.empty() && metadata.cluster_id != known_id)
     return OtherClusterError(broker, metadata.cluster_id, known_id);
   return metadata;
+}
+
+// Returns kUnavailable if `sent` has an older leader epoch than `known` (KIP-320). It may name a broker that has missed
+// the end of its leadership, and whose log ends early. A broker that `known` calls the leader is not behind.
+absl::Status CheckLeaderEpochs(const ClusterMetadata& known, const MetadataResponse& sent, const Endpoint& sender) {
+  absl::Status older;
+  if (known.brokers.size() == 1 && sent.brokers.size() == 1 && known.brokers.contains(sent.brokers.front().node_id))
+    return older;  // no other broker can be ahead
+  for (const MetadataResponseTopic& topic : sent.topics) {
+    const auto same = topic.name ? known.topics.find(*topic.name) : known.topics.end();
+    if (topic.topic_id.IsZero() || same == known.topics.end() || same->second.topic_id != topic.topic_id) continue;
+    for (const MetadataResponsePartition& partition : topic.partitions) {
+      const auto led = same->second.partitions.find(partition.partition_index);
+      if (led == same->second.partitions.end() || partition.leader_epoch < LeaderEpoch{0} ||
+          partition.leader_epoch >= led->second.leader_epoch)
+        continue;
+      const auto leader = known.brokers.find(led->second.leader);
+      if (leader != known.brokers.end() && leader->second == sender) return absl::OkStatus();
+      if (older.ok())
+        older = absl::UnavailableError(absl::StrCat("broker ", sender.ToString(), " has stale metadata: leader epoch ",
+                                                    partition.leader_epoch.value, " of ", same->first, "-", led->first,
+                                                    ", expected ", led->second.leader_epoch.value));
+    }
+  }
+  return older;
 }
 
 std::chrono::steady_clock::time_point EndOfTurn(const Connection& present) {
@@ -199,28 +227,30 @@ std::chrono::steady_clock::time_point ClusterClient::EndOfShare(size_t candidate
 }
 
 asio::awaitable<absl::Status> ClusterClient::Refresh() {
-  absl::StatusOr<std::shared_ptr<Connection>> connection = co_await AnyBroker();
-  if (!connection.ok()) co_return connection.status();
-  MetadataRequest request;
-  if (topics_) request = AskFor(*topics_);
-  request.allow_auto_topic_creation = creates_topics_;
-  MetadataResponse response;
-  const std::shared_ptr<Connection> broker = *connection;
-  absl::Status called = co_await broker->Call(request, response);
-  if (!called.ok()) {
-    called = Explain(*broker, called);
-    NoteFailure(broker->endpoint(), called);
+  for (size_t others = learned_.size();; --others) {  // to ask after a broker with stale metadata
+    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await AnyBroker());
+    MetadataRequest request;
+    if (topics_) request = AskFor(*topics_);
+    request.allow_auto_topic_creation = creates_topics_;
+    MetadataResponse response;
+    absl::Status status = co_await broker->Call(request, response);
+    bool is_stale = false;
+    if (status.ok()) {
+      const bool takes_any = others == 0 && std::chrono::steady_clock::now() - kOlderMetadataPatience > failing_since_;
+      if (!takes_any) status = CheckLeaderEpochs(metadata_, response, broker->endpoint());
+      is_stale = !status.ok();
+      if (!is_stale) status = Take(response, broker->endpoint());
+      if (status.ok()) co_return status;
+    } else {
+      status = Explain(*broker, status);
+    }
+    NoteFailure(broker->endpoint(), status);
     failed_last_ = broker->endpoint();
     broker->Close();
-    co_return called;
+    if (!is_stale || others == 0) co_return status;
+    std::ranges::stable_partition(learned_, [this](const Endpoint& other) { return other != failed_last_; });
+    bootstrap_first_ = false;
   }
-  const absl::Status taken = Take(response, broker->endpoint());
-  if (!taken.ok()) {
-    NoteFailure(broker->endpoint(), taken);
-    failed_last_ = broker->endpoint();
-    broker->Close();
-  }
-  co_return taken;
 }
 
 asio::awaitable<absl::StatusOr<ClusterMetadata>> ClusterClient::LookUp(const std::set<std::string>& topics) {

@@ -104,6 +104,7 @@ class AnsweringBroker {
   bool confused = false;    // answers what was not asked
   bool sends_back = false;  // to the bootstrap servers
   int refusals = 0;         // so many connections are closed at once
+  std::vector<MetadataResponseTopic> topics;
 
  private:
   asio::awaitable<void> AnswerOne(asio::ip::tcp::socket& socket, const std::vector<AnsweringBroker*>& all) {
@@ -122,6 +123,7 @@ class AnsweringBroker {
       ++metadata_answers;
       MetadataResponse metadata;
       metadata.cluster_id = cluster_id;
+      metadata.topics = topics;
       if (sends_back) metadata.error_code = KafkaError::kRebootstrapRequired;
       for (const AnsweringBroker* broker : all)
         metadata.brokers.push_back(
@@ -231,7 +233,48 @@ TEST_F(ClusterClientBrokersTest, ABrokerThatDoesNotNameItsClusterIsBelieved) {
   EXPECT_EQ(client_.metadata().cluster_id, "A");
 }
 
-// What happened: a wrong port was told of after 9 s.
+std::vector<MetadataResponseTopic> TopicLedBy(int32_t leader, int32_t epoch, const Uuid& id) {
+  MetadataResponseTopic topic;
+  topic.name = "t";
+  topic.topic_id = id;
+  topic.partitions.emplace_back().leader_id = BrokerId{leader};
+  topic.partitions.back().leader_epoch = LeaderEpoch{epoch};
+  return {topic};
+}
+
+// Broker 2 has missed that broker 3 leads in its place.
+TEST_F(ClusterClientBrokersTest, ALeaderEpochDoesNotGoBack) {
+  const Uuid id = Uuid::Random();
+  bootstrap_.topics = third_.topics = TopicLedBy(3, 1, id);
+  second_.topics = TopicLedBy(2, 0, id);
+  ASSERT_TRUE(Refresh().ok());
+  client_.TurnToAnother();
+  ASSERT_TRUE(Refresh().ok());
+  EXPECT_EQ(second_.metadata_answers, 1);
+  EXPECT_EQ(client_.metadata().topics.at("t").partitions.at(0).leader, BrokerId{3});
+
+  bootstrap_.refusals = third_.refusals = 1'000'000;
+  client_.TurnToAnother();
+  const absl::Status refused = Refresh();
+  EXPECT_EQ(refused.message(),
+            "broker " + second_.endpoint().ToString() + " has stale metadata: leader epoch 0 of t-0, expected 1");
+  EXPECT_EQ(client_.metadata().topics.at("t").partitions.at(0).leader, BrokerId{3});
+}
+
+TEST_F(ClusterClientBrokersTest, AnOlderEpochCountsFromTheLeaderOrForANewTopic) {
+  const Uuid id = Uuid::Random();
+  bootstrap_.topics = TopicLedBy(2, 5, id);
+  ASSERT_TRUE(Refresh().ok());
+  client_.TurnToAnother();
+  second_.topics = TopicLedBy(3, 4, id);
+  ASSERT_TRUE(Refresh().ok());
+  EXPECT_EQ(client_.metadata().topics.at("t").partitions.at(0).leader_epoch, LeaderEpoch{4});
+  second_.topics = TopicLedBy(3, 0, Uuid::Random());
+  ASSERT_TRUE(Refresh().ok());
+  EXPECT_EQ(client_.metadata().topics.at("t").partitions.at(0).leader_epoch, LeaderEpoch{0});
+  EXPECT_EQ(third_.metadata_answers, 0);
+}
+
 TEST(ClusterClient, TroubleIsToldWhileBootstrappingGoesOn) {
   asio::io_context io;
   AnsweringBroker broker(io, 1);
