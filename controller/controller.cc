@@ -88,6 +88,8 @@ std::optional<Controller::Requests> Controller::OnLogsReported(const std::vector
     if (!context_.IsOnline(replica) || context_.being_deleted.contains(replica.partition.topic)) continue;
     if (found->second.leader == replica.broker) {
       has_changed |= NoteAbsentEnds(replica.partition, log.end);
+      if (found->second.isr.size() < context_.assignments.at(replica.partition).size())
+        has_changed |= std::exchange(found->second.epoch_starts, log.epoch_starts) != log.epoch_starts;
     } else if (found->second.leader < BrokerId{0}) {
       context_.logs[replica] = log;
       partitions_.BecomeOnline({replica.partition}, Election::kOffline);

@@ -57,6 +57,8 @@ struct Leadership {
   std::vector<BrokerId> eligible = {};
   // Were in the ISR or eligible until they stopped uncleanly. Their logs may end early, but hold nothing wrong.
   std::vector<BrokerId> last_eligible = {};
+  // The leader epochs in the log of the last leader that reported them. Empty while all replicas are in sync.
+  std::map<LeaderEpoch, Offset> epoch_starts = {};
   bool operator==(const Leadership&) const = default;
   std::string ToString() const;
 };

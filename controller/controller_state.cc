@@ -51,10 +51,11 @@ absl::StatusOr<ControllerState::States> ControllerState::States::Open(StateBacke
   SLIP_ASSIGN_OR_RETURN(auto topics, decltype(States::topics)::Open(backend, "topics"));
   SLIP_ASSIGN_OR_RETURN(auto partitions, decltype(States::partitions)::Open(backend, "partitions"));
   SLIP_ASSIGN_OR_RETURN(auto eligibility, decltype(States::eligibility)::Open(backend, "eligible-replicas"));
+  SLIP_ASSIGN_OR_RETURN(auto epoch_starts, decltype(States::epoch_starts)::Open(backend, "leader-epochs"));
   SLIP_ASSIGN_OR_RETURN(auto registrations, decltype(States::registrations)::Open(backend, "registrations"));
   SLIP_ASSIGN_OR_RETURN(auto runs, decltype(States::runs)::Open(backend, "controller-runs"));
-  return States{std::move(epochs),      std::move(topics),        std::move(partitions),
-                std::move(eligibility), std::move(registrations), std::move(runs)};
+  return States{std::move(epochs),       std::move(topics),        std::move(partitions), std::move(eligibility),
+                std::move(epoch_starts), std::move(registrations), std::move(runs)};
 }
 
 absl::Status ControllerState::States::Change(const std::string& cluster, const Content& before, const Content& after,
@@ -64,6 +65,7 @@ absl::Status ControllerState::States::Change(const std::string& cluster, const C
   topics.Change(batch, cluster, before.topics, after.topics);
   partitions.Change(batch, cluster, before.partitions, after.partitions);
   eligibility.Change(batch, cluster, before.eligibility, after.eligibility);
+  epoch_starts.Change(batch, cluster, before.epoch_starts, after.epoch_starts);
   registrations.Change(batch, cluster, before.registrations, after.registrations);
   runs.Change(batch, cluster, before.runs, after.runs);
   return backend.Apply(batch);
@@ -93,6 +95,7 @@ absl::Status ControllerState::Read() {
   SLIP_ASSIGN_OR_RETURN(stored_.topics, states_.topics.All(cluster_));
   SLIP_ASSIGN_OR_RETURN(stored_.partitions, states_.partitions.All(cluster_));
   SLIP_ASSIGN_OR_RETURN(stored_.eligibility, states_.eligibility.All(cluster_));
+  SLIP_ASSIGN_OR_RETURN(stored_.epoch_starts, states_.epoch_starts.All(cluster_));
   SLIP_ASSIGN_OR_RETURN(stored_.registrations, states_.registrations.All(cluster_));
   SLIP_ASSIGN_OR_RETURN(stored_.runs, states_.runs.All(cluster_));
   if (stored_.epochs.empty() && backend_->entries_held() > 0)
@@ -117,6 +120,7 @@ ControllerState::Content ControllerState::ContentOf(const ControllerContext& con
     stored->second.leadership = Leadership{led.leader, led.leader_epoch, led.isr, led.partition_epoch};
     if (!led.eligible.empty() || !led.last_eligible.empty())
       content.eligibility[partition] = {led.eligible, led.last_eligible, {}};
+    if (!led.epoch_starts.empty()) content.epoch_starts[partition] = led.epoch_starts;
   }
   for (const auto& [replica, end] : context.absent_ends)
     content.eligibility[replica.partition].absent_ends[replica.broker] = end;
@@ -151,6 +155,9 @@ ControllerContext ControllerState::Load() const {
     led->second.last_eligible = stored.last_eligible;
     for (const auto& [broker, end] : stored.absent_ends) context.absent_ends[{name, broker}] = end;
   }
+  for (const auto& [name, starts] : stored_.epoch_starts)
+    if (const auto led = context.leadership.find(name); led != context.leadership.end())
+      led->second.epoch_starts = starts;
   context.registrations = stored_.registrations;
   return context;
 }

@@ -57,11 +57,13 @@ class ControllerState {
   bool Includes(const StateVersion& version) const;
 
  private:
+  using EpochStarts = std::map<LeaderEpoch, Offset>;
   struct Content {
     std::map<std::string, int32_t> epochs;  // of the controller, under one name
     std::map<std::string, StoredTopic> topics;
     std::map<TopicPartition, StoredPartition> partitions;
     std::map<TopicPartition, StoredEligibility> eligibility;  // of the partitions that have any
+    std::map<TopicPartition, EpochStarts> epoch_starts;       // likewise
     std::map<BrokerId, Registration> registrations;
     std::map<Uuid, int64_t> runs;  // the last version of each
     bool operator==(const Content&) const = default;
@@ -71,6 +73,7 @@ class ControllerState {
     ValueState<std::string, StoredTopic> topics;
     ValueState<TopicPartition, StoredPartition> partitions;
     ValueState<TopicPartition, StoredEligibility> eligibility;
+    ValueState<TopicPartition, EpochStarts> epoch_starts;
     ValueState<BrokerId, Registration> registrations;
     ValueState<Uuid, int64_t> runs;
 

@@ -53,7 +53,10 @@ std::optional<Leadership> Elect(Election election, const TopicPartition& partiti
     if (after.leader < BrokerId{0}) return std::nullopt;
     isr = {after.leader};
     // From now on the leader's log counts, and those of the others may differ from it.
-    if (!Contains(before.eligible, after.leader)) after.isr = after.eligible = {};
+    if (!Contains(before.eligible, after.leader)) {
+      after.isr = after.eligible = {};
+      after.epoch_starts.clear();
+    }
   }
   ++after.leader_epoch.value;
   ++after.partition_epoch;

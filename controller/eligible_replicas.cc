@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -35,6 +37,22 @@ bool Continues(const ReplicaLog& log, const ReplicaLog& other) {
   return log.end > other.end && (here == there || here < LeaderEpoch{0} || there < LeaderEpoch{0});
 }
 
+// Returns `log` up to where it differs from the leader's. What follows there was never committed.
+// The leader has epoch 7 from offset 0 and epoch 13 from 42: a log with epoch 9 from offset 38 counts up to 38.
+ReplicaLog WithoutDivergedEnd(ReplicaLog log, const Leadership& leadership) {
+  const std::map<LeaderEpoch, Offset>& led = leadership.epoch_starts;
+  const LeaderEpoch last = EpochBefore(log.end, log);
+  if (led.empty() || last >= led.rbegin()->first) return log;
+  for (auto run = log.epoch_starts.lower_bound(led.begin()->first); run != log.epoch_starts.end(); ++run) {
+    const auto [epoch, start] = *run;
+    if (epoch > last) break;
+    const Offset end = std::next(run) == log.epoch_starts.end() ? log.end : std::next(run)->second;
+    const Offset end_at_leader = led.contains(epoch) ? led.upper_bound(epoch)->second : start;
+    if (end > end_at_leader) log.end = std::min(log.end, end_at_leader);
+  }
+  return log;
+}
+
 }  // namespace
 
 void SetIsr(const TopicPartition& partition, std::vector<BrokerId> isr, const ControllerContext& context,
@@ -48,6 +66,7 @@ void SetIsr(const TopicPartition& partition, std::vector<BrokerId> isr, const Co
   };
   std::erase_if(leadership.eligible, is_over);
   std::erase_if(leadership.last_eligible, is_over);
+  if (Without(context.assignments.at(partition), leadership.isr).empty()) leadership.epoch_starts.clear();
 }
 
 bool Distrust(BrokerId broker, Leadership& leadership) {
@@ -59,19 +78,19 @@ bool Distrust(BrokerId broker, Leadership& leadership) {
 // The newest leader epoch alone does not decide. A replica that left the ISR long ago may end with uncommitted records
 // of epoch 6, while records of epoch 5 were committed in their place during epoch 7.
 BrokerId MostComplete(const TopicPartition& partition, const Leadership& leadership, const ControllerContext& context) {
-  std::vector<std::pair<BrokerId, const ReplicaLog*>> candidates;
+  std::vector<std::pair<BrokerId, ReplicaLog>> candidates;
   for (const BrokerId broker : context.assignments.at(partition))
     if (const auto log = context.logs.find({partition, broker}); log != context.logs.end())
-      candidates.emplace_back(broker, &log->second);
+      candidates.emplace_back(broker, WithoutDivergedEnd(log->second, leadership));
   if (candidates.empty()) return BrokerId{-1};
   std::ranges::stable_sort(candidates, std::greater(), [&](const auto& candidate) {
-    const ReplicaLog& log = *candidate.second;
+    const ReplicaLog& log = candidate.second;
     return std::tuple(Contains(leadership.last_eligible, candidate.first), EpochBefore(log.end, log), log.end);
   });
-  auto best = candidates.front();
+  const auto* best = &candidates.front();
   for (const auto& candidate : candidates)
-    if (Continues(*candidate.second, *best.second)) best = candidate;
-  return best.first;
+    if (Continues(candidate.second, best->second)) best = &candidate;
+  return best->first;
 }
 
 std::vector<BrokerId> ReplicasToWaitFor(const TopicPartition& partition, const Leadership& leadership,
@@ -85,7 +104,7 @@ std::vector<BrokerId> ReplicasToWaitFor(const TopicPartition& partition, const L
     // Another log than that of a last ISR member may be as long with records that were never committed.
     const bool has_no_more = absent != context.absent_ends.end() && best != context.logs.end() &&
                              Contains(leadership.last_eligible, best->first.broker) &&
-                             absent->second <= best->second.end;
+                             absent->second <= WithoutDivergedEnd(best->second, leadership).end;
     return has_no_more || context.logs.contains({partition, broker});
   });
   return replicas;

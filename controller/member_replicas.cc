@@ -62,8 +62,7 @@ void ClusterMember::DescribeLog(const TopicPartition& partition, LeaderEpoch lea
   const PartitionLog* const log = logs_.Find(partition);
   if (log == nullptr || state.leader_epoch != leader_epoch || !(has_no_leader || lacks_followers)) return;
   answer.log_end_offset = log->log_end_offset();
-  if (has_no_leader)
-    for (const auto& [epoch, start] : log->epochs().entries()) answer.epoch_starts.push_back({epoch, start});
+  for (const auto& [epoch, start] : log->epochs().entries()) answer.epoch_starts.push_back({epoch, start});
 }
 
 asio::awaitable<void> ClusterMember::Apply(const StopReplicaRequest& request, StopReplicaResponse& response) {

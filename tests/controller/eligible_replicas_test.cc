@@ -104,6 +104,31 @@ TEST_F(EligibleReplicasTest, El04_ANewerEpochThatWasNeverCommittedDoesNotWin) {
   EXPECT_EQ(Of(kT0).leader, k1);
 }
 
+// Broker 1 committed offsets 38 to 41 alone, and lost its disk. Broker 3 has them, and broker 2 has other records.
+TEST_F(EligibleReplicasTest, El04_ALogCountsUpToWhereItLeftTheLeaders) {
+  const std::vector<ReplicaLog> diverged = {Log(52, {{5, 0}, {7, 30}, {9, 38}, {10, 45}}), Log(52, {{5, 0}}),
+                                            Log(52, {{5, 0}, {6, 30}}), Log(52, {{5, 0}, {7, 30}, {9, 38}, {14, 52}})};
+  Fail({k3, k2});
+  Report(k1, Log(42, {{5, 0}, {7, 30}, {13, 42}}));
+  Fail({k1});
+  for (const ReplicaLog& log : diverged) {
+    ControllerContext context = StoreAndLoad(controller_.context());
+    context.logs = {{{kT0, k1}, Log(0, {})}, {{kT0, k2}, log}, {{kT0, k3}, Log(42, {{5, 0}, {7, 30}})}};
+    EXPECT_EQ(MostComplete(kT0, context.leadership.at(kT0), context), k3);
+    context.logs[{kT0, k2}] = Log(50, {{5, 0}, {7, 30}, {15, 42}});
+    EXPECT_EQ(MostComplete(kT0, context.leadership.at(kT0), context), k2) << "a later leader's records count";
+  }
+}
+
+TEST_F(EligibleReplicasTest, El04_TheLeadersEpochsAreKeptOnlyWhileReplicasLag) {
+  Fail({k3});
+  Report(k1, Log(42));
+  EXPECT_EQ(Of(kT0).epoch_starts, Log(42).epoch_starts);
+  Start(k3);
+  ASSERT_EQ(Alter(kT0, k1, {k1, k2, k3}), KafkaError::kNone);
+  EXPECT_THAT(Of(kT0).epoch_starts, IsEmpty());
+}
+
 TEST_F(EligibleReplicasTest, El04_TheLogOfADeadProcessDoesNotCount) {
   Fail({k3, k2, k1});
   StartUnclean(k1, Log(100));
