@@ -187,7 +187,8 @@ class Copying:
                 watch.until_clean("records", f"{name}'s copy of a deleted topic", functools.partial(of_deleted, name))
             self.link.judge_replicas(is_linked=True)
             for name, cluster, prefix in (("the source", east, ""), ("the mirrors' copy", west, MIRRORED)):
-                watch.until_clean("replicas", name, lambda: judge.of_replicas(cluster, [prefix + topic for topic in source.topics]))
+                watch.until_clean("replicas", name, lambda: judge.of_replicas(cluster, [prefix + topic for topic in source.topics],
+                                                                              is_grown_by_kafka=cluster is west))
                 watch.until_clean("replicas", name, lambda: judge.of_files(cluster, cluster.read(source.topics, self._group, prefix), prefix))
             for job in self._jobs:
                 watch.until_clean("alarms", f"the status of {job.name}", lambda: job.troubles(self._excused(job)))

@@ -147,13 +147,16 @@ def of_settings(source: Contents, copy: Contents, names: Iterable[str] = SETTING
         yield from (f"{name} has {setting}={found[setting]}, not {wanted[setting]}" for setting in names if found[setting] != wanted[setting])
 
 
-def of_replicas(cluster: HasReplicas, topics: Iterable[str], is_linked: bool = False) -> Iterator[str]:
-    """Each partition has three replicas in sync. A link is a further one, and alone in the ISR."""
+def of_replicas(cluster: HasReplicas, topics: Iterable[str], is_linked: bool = False, is_grown_by_kafka: bool = False) -> Iterator[str]:
+    """Each partition has three replicas in sync. A link is a further one, and alone in the ISR.
+
+    Kafka gives a partition that it adds as many replicas as partition 0 has then: four, while a link moves away from that."""
     for topic in topics:
         for index, partition in enumerate(cluster.describe(topic)):
             others = sorted(set(partition["replicas"]) - {LINK_BROKER})
             in_sync = [LINK_BROKER] if is_linked else others
-            if len(others) != REPLICAS or len(partition["replicas"]) != REPLICAS + is_linked or partition["isr"] != in_sync:
+            counts = (REPLICAS, REPLICAS + 1) if is_grown_by_kafka and index > 0 else (REPLICAS,)
+            if len(others) not in counts or len(partition["replicas"]) != len(others) + is_linked or partition["isr"] != in_sync:
                 yield f"{topic}-{index} has the replicas {partition['replicas']} and the ISR {partition['isr']}"
 
 
