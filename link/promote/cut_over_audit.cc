@@ -170,7 +170,7 @@ void CutOver::TellOfProof(const AuditReport& report) const {
   TellOfExcuses(report);
   if (!ProvesAllRecords(report))
     tell_("the audit has found nothing else that the target lacks");
-  else if (link_.promoted_watch().written().empty())
+  else if (link_.promoted_watch().written().empty() && link_.promoted_watch().ListReturned().empty())
     tell_("the target has all records");
   else
     tell_("the target has all records of the topics that are promoted now");

@@ -156,6 +156,9 @@ asio::awaitable<void> CutOver::TellOfLateRecords() {
   if (!order_.without_source) co_await link_.promoted_watch().Look();
   for (const auto& [name, written] : link_.promoted_watch().written())
     tell_(absl::StrCat(name.ToString(), ": ", written.Describe()));
+  if (const std::vector<std::string> returned = link_.promoted_watch().ListReturned(); !returned.empty())
+    tell_(absl::StrCat("promoted earlier, and moved back to the source: ", ListSomeNames(returned),
+                       ". The target lacks whatever the source has got there since"));
 }
 
 }  // namespace slipstream

@@ -12,7 +12,6 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kLookAtPromoted{5};
-constexpr std::chrono::seconds kClocksDifferBy{60};  // at most, of this link and the one that copies back
 
 }  // namespace
 
@@ -97,9 +96,10 @@ asio::awaitable<std::set<std::string>> PromotedWatch::FindReturned(std::set<std:
   for (const auto& [copy, promoted] : linked_.promoted()) {
     if (!copies.contains(copy)) continue;
     const OriginsOfTopic& origins = noted.by_topic[promoted.link.source_topic];
-    // An older note is of an earlier move in the other direction.
+    // An older note is of an earlier move in the other direction. A clock that lags there causes an alarm, and hides
+    // none.
     const auto origin = origins.find(target_cluster_());
-    const bool is_noted = origin != origins.end() && origin->second.at + kClocksDifferBy >= promoted.at &&
+    const bool is_noted = origin != origins.end() && origin->second.at >= promoted.at &&
                           (origin->second.topic.empty() || origin->second.topic == copy);
     if (is_noted) returned_.insert(promoted.topic_id);
     // The source of a link may be the copy of a third cluster's topic.
@@ -108,6 +108,13 @@ asio::awaitable<std::set<std::string>> PromotedWatch::FindReturned(std::set<std:
       returned.insert(copy);
   }
   co_return returned;
+}
+
+std::vector<std::string> PromotedWatch::ListReturned() const {
+  std::vector<std::string> copies;
+  for (const auto& [copy, promoted] : linked_.promoted())
+    if (returned_.contains(promoted.topic_id)) copies.push_back(copy);
+  return copies;
 }
 
 void PromotedWatch::Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets, Offset end) {

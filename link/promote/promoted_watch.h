@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "fetcher/client/partition_reader.h"
 #include "fetcher/follow_notice.h"
@@ -38,6 +39,8 @@ class PromotedWatch {
   asio::awaitable<void> Look();
   // Returns the partitions that have got records at the source, by the target's names.
   const std::map<TopicPartition, Written>& written() const { return written_; }
+  // Returns the promoted topics that were copied back to the source. Their newer records are not watched.
+  std::vector<std::string> ListReturned() const;
 
  private:
   // Returns nullptr if the source has deleted the topic or got it back, or the link was started without it.

@@ -238,7 +238,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (--failback)", returned)
         self.assertEqual(back.wait(60), EXIT_DONE, str(back))
         self.driver.produce("wave-moved", 5, first=120)
-        self.assertIn("the target has all records\n", self.promote(config).stdout)
+        self.assertRegex(self.promote(config).stdout, "moved back to the source: wave-moved\\.(?s:.*)all records of the topics that are promoted now")
         self.assertEqual(forth.wait(60), EXIT_DONE, str(forth))
         self.assertNotIn("since the topic was promoted", forth.output)
 
