@@ -166,6 +166,9 @@ asio::awaitable<std::optional<AuditReport>> Link::Audit() {
   LinkAudit audit(parts_, *this, LinkAuditOrder());
   AuditReport report = co_await audit.Run();
   if (is_cutting_over() || parts_.linked.promoted().size() != promoted) co_return std::nullopt;
+  // A failback may not have decided on any topic yet.
+  const auto is_empty = [](const AuditItem& item) { return item.name.empty() && item.cause == Cause::kFlag; };
+  if (config_.failback && std::ranges::all_of(report.items, is_empty)) co_return std::nullopt;
   co_return report;
 }
 

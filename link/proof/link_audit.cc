@@ -36,6 +36,15 @@ int16_t AskedReplicas(const LinkConfig& config, const LinkParts& parts, LinkAudi
   return static_cast<int16_t>(std::min(static_cast<size_t>(config.replication_factor), hosts));
 }
 
+bool HasGroupBefore(const AuditFacts& facts, const TopicPartition& copy, Offset start) {
+  const auto is_before = [&](const AuditedOffset& offset) {
+    return offset.partition == copy && offset.place.highest < start;
+  };
+  return start > Offset{0} && std::ranges::any_of(facts.groups, [&](const GroupFacts& group) {
+           return group.offsets.ok() && std::ranges::any_of(*group.offsets, is_before);
+         });
+}
+
 // Returns -1 if the follower has not fetched yet.
 Offset LogStartOfFollower(const HostedPartition& hosted, BrokerId follower) {
   const auto is_it = [follower](BrokerId replica) { return replica == follower; };
@@ -71,7 +80,7 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
   TopicFacts& topic = facts_.topics.emplace_back();
   topic.name = linked.source_topic;
   topic.copy_name = copy;
-  topic.excuse = is_wanted ? "" : "--topic or --exclude leaves it out";
+  topic.excuse = is_wanted ? "" : "--topic or --exclude leaves it out, so its copy gets no new records";
   topic.was_copied = linked.source_cluster == link_.source_metadata().cluster_id;
   topic.is_handed_over = order_.moment == Moment::kAfterCutOver;
   topic.source_id = linked.source_topic_id;
@@ -277,9 +286,12 @@ void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
       const auto [start, is_new] = noted->second.try_emplace(number, ends->start);
       if (is_new && known != settled.end() && known->second.contains(number))
         added[topic.copy_name][number] = start->second;
+      // Both clusters delete old records at their own pace. That matters only if a group has not read them.
+      if (order_.moment == Moment::kBeforeCutOver && HasGroupBefore(facts_, {topic.copy_name, number}, start->second))
+        continue;
       const Offset begin = std::min(start->second, note->second.position().source);
       note->second.pairs.back() = {begin, begin};
-      note->second.start_excuse = "--failback";
+      note->second.start_excuse = "the target had deleted them before --failback";
     }
   }
   if (order_.moment == Moment::kRunning) parts_.linked.NoteStarts(added).IgnoreError();  // the next audit tries again

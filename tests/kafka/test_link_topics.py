@@ -217,6 +217,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.driver.start_load("wave-straggling", 20)
         self.target.driver.produce("wave-moved", 20, first=100)
         self.driver.delete_records("wave-moved", 0, 50)  # as its retention does meanwhile
+        self.target.driver.commit_offset("wave-moved", "slow-reader", 40)
         self.target.driver.create_topic("wave-apart", [[1]])
         self.assertEqual(forth.terminate(), EXIT_DONE, str(forth))
         self.driver.create_topic("wave-apart", [[1]])
@@ -224,7 +225,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.wait_until_caught_up(forth, 1)
 
         back_config = write_config(self.work, "back", f"127.0.0.1:{self.cluster.port}", OURS)
-        back = self.link(back_config, "wave-.*", source=self.target.bootstrap, extra=("--failback",))
+        back = self.link(back_config, "wave-.*", source=self.target.bootstrap, extra=("--failback", "--group", "slow-reader"))
         back.wait_for_output("leaves topic wave-live alone, because a link still copies it")
         back.wait_for_output("leaves topic wave-apart alone, because no note")
         back.wait_for_output("leaves topic wave-straggling alone, because it is still written to")
@@ -232,10 +233,13 @@ class PromoteByTopicTest(TopicsTestCase):
         self.driver.stop_load("wave-straggling")
         self.driver.produce("wave-live", 10, first=100)
         self.assertEqual(self.driver.end_offsets("wave-moved"), [120])
+        unread = self.promote(back_config, extra=("--excuse", "topic:wave-straggling"), expected=EXIT_RUNTIME)
+        self.assertIn("partition wave-moved-0: the copy lacks older records", unread.stderr)
+        self.target.driver.commit_offset("wave-moved", "slow-reader", 50)
         self.assertRegex(self.promote(back_config, expected=EXIT_RUNTIME).stderr,
                          r"the topic has no copy \(.*still written to.*\); solve that, or accept it with --excuse topic:wave-straggling")
         returned = self.promote(back_config, extra=("--excuse", "topic:wave-straggling")).stdout
-        self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (--failback)", returned)
+        self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (the target had deleted them before --failback)", returned)
         self.assertEqual(back.wait(60), EXIT_DONE, str(back))
         self.driver.produce("wave-moved", 5, first=120)
         self.assertRegex(self.promote(config).stdout, "moved back to the source: wave-moved\\.(?s:.*)all records of the topics that are promoted now")
