@@ -18,6 +18,14 @@ namespace {
 constexpr int kTriesToGiveSettings = 20;  // the target's leaders and coordinators have just changed
 constexpr std::chrono::milliseconds kPauseBeforeGivingAgain{500};
 
+constexpr char kBatchBytesMax[] = "max.message.bytes";
+
+// Returns true if the default of the target's brokers would refuse or change records that the source took as they were.
+bool BreaksProducers(const std::string& name, const DescribedSetting& source, const DescribedSetting& target) {
+  if (!IsForProducers(name) || !source.value || !target.inherited) return false;
+  return name == kBatchBytesMax ? LimitOf(target.inherited) < LimitOf(source.value) : target.inherited != source.value;
+}
+
 std::string KeepsSettingsOfCopy(const std::string& topic, absl::string_view why) {
   return absl::StrCat("topic ", topic,
                       " still has the settings of a copy, and deletes no records by age or size: ", why,
@@ -104,7 +112,7 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
     const DescribedSetting at_target = found == copy.end() ? DescribedSetting() : found->second;
     const bool deletes_more =
         DecidesAboutDeletion(name) && (!at_target.inherited || DeletesMore(name, at_target.inherited, at_source.value));
-    if (at_source.is_own || (deletes_more && found != copy.end())) {
+    if (at_source.is_own || (deletes_more && found != copy.end()) || BreaksProducers(name, at_source, at_target)) {
       if (!at_target.is_own || at_target.value != at_source.value)
         changes.push_back({name, ConfigOperation::kSet, at_source.value});
     } else if (at_target.is_own) {
@@ -118,6 +126,10 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
         !source.contains(name) && !DecidesAboutDeletion(name) && found != copy.end() && found->second.is_own)
       changes.push_back({name, ConfigOperation::kDelete, std::nullopt});
   return changes;
+}
+
+bool IsForProducers(absl::string_view setting) {
+  return setting == kBatchBytesMax || setting == "message.timestamp.type";
 }
 
 bool IsForCleaner(absl::string_view setting) {

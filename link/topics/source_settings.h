@@ -27,10 +27,12 @@ std::vector<IncrementalAlterableConfig> SettingsToPutBack(const TopicSettings& o
 TopicSettings DeletionAllowedInCopy(const DescribedSettings& source);
 
 // Returns what gives a copy the source's settings. Pure. Where the source's topic has a setting from its brokers, the
-// copy gets the value of the target's, unless they would delete more.
+// copy gets the value of the target's, unless they would delete more, or treat producers differently.
 std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSettings& source,
                                                              const DescribedSettings& copy);
 
+// Returns true for the settings that producers rely on: the size of a batch, and who sets its timestamp.
+bool IsForProducers(absl::string_view setting);
 // Returns true for the settings that say when and how the log cleaner compacts a topic.
 bool IsForCleaner(absl::string_view setting);
 bool IsCompacted(const DescribedSettings& topic);

@@ -22,6 +22,9 @@ namespace {
 
 constexpr char kOwnSetting[] = "own ", kInheritedSetting[] = "inherited ";
 constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000};
+// Until the next comparison a copy is compacted, and would be promoted, by outdated settings. So few topics get it
+// often.
+constexpr std::chrono::milliseconds kCompareSettingsMin{5'000}, kCompareSettingsPerTopic{50};
 constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
 
 }  // namespace
@@ -29,8 +32,8 @@ constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creat
 std::string PrintStoredSettings(const DescribedSettings& source) {
   std::string text;
   for (const auto& [name, setting] : source) {
-    const bool is_needed =
-        setting.is_own || DecidesAboutDeletion(name) || IsForCleaner(name) || name == "min.insync.replicas";
+    const bool is_needed = setting.is_own || DecidesAboutDeletion(name) || IsForCleaner(name) || IsForProducers(name) ||
+                           name == "min.insync.replicas";
     if (is_needed && setting.value && !absl::EndsWith(name, ".throttled.replicas"))
       absl::StrAppend(&text, setting.is_own ? kOwnSetting : kInheritedSetting, name, "=",
                       absl::StrReplaceAll(*setting.value, {{"\n", " "}}), "\n");
@@ -65,6 +68,7 @@ SettingsKeeper::SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, con
     : tasks_(tasks),
       config_(config),
       linked_(linked),
+      notice_(notice),
       may_change_(std::move(may_change)),
       source_(tasks_, config.source.client, source, "source"),
       target_(tasks_, config.target.client, target, "target"),
@@ -89,7 +93,9 @@ asio::awaitable<void> SettingsKeeper::Run() {
     if (has_new_copies || now >= compare_at || IsRetriable(read) || IsRetriable(compacted)) {
       read = co_await ReadSource();
       compacted = co_await CompactCopies();
-      compare_at = std::chrono::steady_clock::now() + config_.intervals.settings;
+      const std::chrono::milliseconds paced = std::max<std::chrono::milliseconds>(
+          kCompareSettingsMin, kCompareSettingsPerTopic * std::ssize(linked_.topics()));
+      compare_at = std::chrono::steady_clock::now() + std::min(config_.intervals.settings, paced);
     }
     const absl::Status stored = co_await Store();
     if (tasks_.cancelled()) co_return;
@@ -172,8 +178,13 @@ asio::awaitable<absl::Status> SettingsKeeper::CompactCopies() {
   is_changing_copies_ = false;
   SLIP_CO_RETURN_IF_ERROR(responses.status());
   for (const AlterConfigsResourceResponse& response : *responses) {
+    const std::string& copy = response.resource_name;
+    if (response.error_code == KafkaError::kNone && known_.contains(copy) && !IsCompacted(known_.at(copy)))
+      notice_({.severity = NoticeSeverity::kWarning,
+               .text = absl::StrCat("the copy ", copy, " was compacted until now, and its source no longer is. ",
+                                    "It may lack older values of keys: verify --records shows that")});
     if (response.error_code == KafkaError::kNone) continue;
-    const std::string why = absl::StrCat("the target refuses the settings of topic ", response.resource_name, ": ",
+    const std::string why = absl::StrCat("the target refuses the settings of topic ", copy, ": ",
                                          WordsOfRefusal(response.error_code, response.error_message));
     result.Update(IsRetriable(response.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
   }

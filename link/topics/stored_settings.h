@@ -32,8 +32,8 @@ class SettingsKeeper {
                  const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
                  const std::function<void(const FollowNotice&)>& notice);
 
-  // Stores the settings of new copies at once, and compares all at each MirrorIntervals::settings, until `tasks`
-  // are cancelled.
+  // Stores the settings of new copies at once, and compares all at least at each MirrorIntervals::settings, until
+  // `tasks` are cancelled.
   asio::awaitable<void> Run();
 
   asio::awaitable<absl::Status> ReadSource();
@@ -49,6 +49,7 @@ class SettingsKeeper {
   TaskGroup tasks_;
   const MirrorConfig& config_;
   const LinkedTopics& linked_;
+  const std::function<void(const FollowNotice&)>& notice_;
   const MayChange may_change_;
   Admin source_, target_;
   SettingsByTopic known_;

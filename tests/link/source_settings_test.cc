@@ -60,6 +60,25 @@ TEST(StoredSettings, IncludeInheritedOnesThatACompactedCopyGets) {
               ElementsAre(IncrementalAlterableConfig{"segment.ms", ConfigOperation::kDelete, std::nullopt}));
 }
 
+TEST(SettingsAfterCutOver, KeepTheDefaultsThatProducersRelyOn) {
+  struct Row {
+    const char *name, *at_source, *at_target;
+    bool is_set;
+  };
+  for (const Row& row :
+       {Row{"max.message.bytes", "9000000", "1048588", true}, Row{"max.message.bytes", "1048588", "9000000", false},
+        Row{"message.timestamp.type", "LogAppendTime", "CreateTime", true},
+        Row{"message.timestamp.type", "CreateTime", "LogAppendTime", true},
+        Row{"message.timestamp.type", "CreateTime", "CreateTime", false}}) {
+    DescribedSettings source, copy;
+    source[row.name].value = row.at_source;
+    copy[row.name].value = copy[row.name].inherited = row.at_target;
+    std::vector<IncrementalAlterableConfig> expected;
+    if (row.is_set) expected.push_back({row.name, ConfigOperation::kSet, row.at_source});
+    EXPECT_EQ(SettingsAfterCutOver(ParseStoredSettings(PrintStoredSettings(source)), copy), expected) << row.at_source;
+  }
+}
+
 TEST(SettingsAfterCutOver, LeaveNoProtectionButLimitsIfTheSourceSaysNothing) {
   DescribedSettings copy;
   for (const auto& [name, value] : SettingsOfCopies()) copy[name] = {.value = value, .is_own = true, .inherited = "2"};
