@@ -68,11 +68,14 @@ class FailbackTest(TopicsTestCase):
 
         for cluster, topic in (west, "shop"), (east, "stock"):
             self.assertEqual([cluster.driver.stop_load(topic)], cluster.driver.end_offsets(topic))
-        self.assertIn("the target has all records\n", self.promote(config).stdout)
+        self.promote(config, "billing")
+        self.assertNotIn("since the topic was promoted", forth.output)
+        east.driver.produce("billing", 3, first=125)  # the note of the first rollback must not excuse these
+        forth.wait_for_output(r"billing-0: the source has got \d records since the topic was promoted")
+        self.assertIn("the target has all records of the topics that are promoted now\n", self.promote(config).stdout)
         self.assertEqual(west.driver.end_offsets("billing"), [125])
         self.assertEqual(west.driver.consume("stock"), east.driver.consume("stock"))
         self.assertEqual(forth.wait(), EXIT_DONE, str(forth))
-        self.assertNotIn("since the topic was promoted", forth.output)
 
     def test_a_commit_after_promote_is_saved_and_stops_a_link(self):
         producer = self.begin_transaction("till")
