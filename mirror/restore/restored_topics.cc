@@ -13,6 +13,7 @@ namespace slipstream {
 namespace {
 
 constexpr int kLooksAtNewSettings = 10;  // brokers learn of a change a few milliseconds after the controller
+constexpr std::chrono::seconds kBrokerShutdownMax{30};
 
 CreatableTopic CreationOf(const RestoredTopic& topic, int16_t replicas) {
   CreatableTopic creation;
@@ -108,8 +109,14 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
   if (missing.empty()) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(const auto creations,
                            co_await CreateWithAcceptedSettings(target_.admin(), std::move(missing)));
+  absl::Status waits = absl::UnavailableError("the target does not show the new topics yet");
   for (const auto& [topic, error, why] : creations) {
     if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists || IsRetriable(error)) continue;
+    if (error == KafkaError::kInvalidReplicationFactor && AwaitsBroker(topic.replication_factor)) {
+      waits = absl::UnavailableError(
+          absl::StrCat("the target refuses to create topic ", topic.name, ": ", WordsOfRefusal(error, why)));
+      continue;
+    }
     // The target may have too few brokers, and hosted clusters refuse all but one number of replicas.
     if (!with_default_replicas_.insert(topic.name).second)
       co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to create topic ", topic.name, ": ",
@@ -117,7 +124,15 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
                                                            "; create it there yourself, and run this again"));
   }
   if (target_.admin().awaits_quota()) co_return absl::UnavailableError(kAwaitsMutationQuota);
-  co_return absl::UnavailableError("the target does not show the new topics yet");
+  co_return waits;
+}
+
+// The metadata lists a broker during its controlled shutdown, but the controller counts it only afterwards.
+bool RestoredTopics::AwaitsBroker(int16_t replicas) {
+  if (replicas < 1 || std::ssize(target_.metadata().brokers) < replicas) return false;
+  const auto now = std::chrono::steady_clock::now();
+  if (!awaits_broker_since_) awaits_broker_since_ = now;
+  return now - *awaits_broker_since_ < kBrokerShutdownMax;
 }
 
 asio::awaitable<absl::Status> RestoredTopics::AddPartitions(const Topics& topics) {

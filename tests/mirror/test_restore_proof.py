@@ -11,7 +11,7 @@ from client import numbered
 from messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS, OFFSET_FETCH, PRODUCE
 from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
-JOIN_GROUP, POLICY_VIOLATION = 11, 44
+JOIN_GROUP, INVALID_REPLICATION_FACTOR, POLICY_VIOLATION = 11, 38, 44
 DAY, WEEK, YEAR = "86400000", "604800000", "31536000000"
 RECORDS = numbered("orders", 0, range(10))
 
@@ -173,6 +173,21 @@ class AuditTest(RestoreTestCase):
                 self.check(EXIT_DONE, *verify)
                 act(name)
                 self.assertIn(words, self.check(EXIT_DIVERGENCE, *verify).stderr)
+
+
+class ReplicasTest(RestoreTestCase):
+    def test_a_broker_that_shuts_down_costs_no_replica(self):
+        asked = []
+
+        def refuse_once(call):
+            [topic] = call.request["topics"]
+            asked.append(topic["replicas"])
+            refusal = {"name": topic["name"], "error": INVALID_REPLICATION_FACTOR, "reason": "too few brokers"}
+            return call.forward() if len(asked) > 1 else {"throttle_ms": 0, "topics": [refusal]}
+
+        self.target.proxy.rules = {CREATE_TOPICS: refuse_once}
+        self.restore()
+        self.assertEqual(asked[:2], [1, 1])
 
 
 class RetentionTest(RestoreTestCase):
