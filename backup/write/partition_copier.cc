@@ -126,7 +126,7 @@ void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging)
   reporter_.Report(partition.name,
                    {NoticeKind::kTruncation, NoticeSeverity::kWarning,
                     "the source has lost records, as after an unclean leader election",
-                    "moments that were taken while the source had them keep them"},
+                    "restore points that were taken while the source had them keep them"},
                    DescribeOffsets(*fork, partition.tail.end), OffsetRange{*fork, partition.tail.end});
   spool_.BeforeJump(partition);
   ForkTail(partition.tail, *fork, spool_.NewBranch());
@@ -137,14 +137,14 @@ void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging)
 void PartitionCopier::CopyAgain(SourcePartition& partition, NoticeSeverity severity, const std::string& why) {
   if (severity != NoticeSeverity::kInfo || !IsInternalTopic(partition.name.topic))
     reporter_.Report(partition.name, {NoticeKind::kTruncation, severity, why,
-                                      "copying from the start again; the moments before keep their records"});
+                                      "copying from the start again; earlier restore points keep their records"});
   BeginNewCopy(partition);
 }
 
 void PartitionCopier::CopyLostAgain(SourcePartition& partition, OffsetRange lost, const std::string& why) {
   reporter_.Report(partition.name,
                    {NoticeKind::kTruncation, NoticeSeverity::kError, "the store has lost records",
-                    "copying them again as far as the source has them; earlier moments need --accept-gaps"},
+                    "copying them again as far as the source has them; earlier restore points need --accept-gaps"},
                    absl::StrCat(DescribeOffsets(lost.from, lost.to), ": ", why), lost);
   // Compaction may have removed tombstones from the later records.
   if (partition.is_compacted || lost.from <= partition.tail.start) return BeginNewCopy(partition);

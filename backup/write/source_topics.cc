@@ -192,7 +192,7 @@ void SourceTopics::Remove(std::string topic, const std::string& why) {
   if (!IsInternalTopic(topic))
     reporter_.Report(
         {.kind = NoticeKind::kPartition,
-         .text = absl::StrCat("topic ", topic, " ", why, "; moments that have the topic keep its records")});
+         .text = absl::StrCat("topic ", topic, " ", why, "; restore points that have the topic keep its records")});
 }
 
 void SourceTopics::LeaveOutUnreadable() {
