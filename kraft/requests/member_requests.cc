@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "broker/requests/api_error.h"
@@ -255,6 +256,22 @@ void MemberRequests::HandleDescribeConfigs(const DescribeConfigsRequest& request
   DescribeBrokerSettings(config_, image_.rules(), request, response);
 }
 
+asio::awaitable<absl::Status> MemberRequests::DescribeConfigsAsLink(const DescribeConfigsRequest& request,
+                                                                    DescribeConfigsResponse& response) {
+  const auto is_no_topic = [](const auto& each) { return each.resource_type != ConfigResourceType::kTopic; };
+  HandleDescribeConfigs(request, response);
+  DescribeConfigsRequest of_topics = request;
+  std::erase_if(of_topics.resources, is_no_topic);
+  if (of_topics.resources.empty()) co_return absl::OkStatus();
+  DescribeConfigsResponse of_kafka;
+  SLIP_CO_RETURN_IF_ERROR(co_await relay_.Call(of_topics, of_kafka));
+  std::map<std::string, DescribeConfigsResult*> by_name;
+  for (DescribeConfigsResult& result : of_kafka.results) by_name[result.resource_name] = &result;
+  for (DescribeConfigsResult& result : response.results)
+    if (!is_no_topic(result) && by_name.contains(result.resource_name)) result = *by_name.at(result.resource_name);
+  co_return absl::OkStatus();
+}
+
 void MemberRequests::AddTo(RequestTable& requests) {
   // What the cluster's metadata tells.
   requests.Serve<MetadataRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
@@ -272,6 +289,9 @@ void MemberRequests::AddTo(RequestTable& requests) {
   });
   requests.Serve<DescribeConfigsRequest>(
       [this](const auto& request, auto& response) { HandleDescribeConfigs(request, response); });
+  if (config_.is_link)
+    requests.Serve<DescribeConfigsRequest>(
+        [this](const auto& request, auto& response) { return DescribeConfigsAsLink(request, response); });
   requests.Serve<DescribeAclsRequest>(
       [this](const auto& request, auto& response) { HandleDescribeAcls(request, response); });
 

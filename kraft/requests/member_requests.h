@@ -78,6 +78,10 @@ class MemberRequests {
   asio::awaitable<void> Create(CreateTopicsRequest request, ClientIdentity client);
   void HandleDescribeAcls(const DescribeAclsRequest& request, DescribeAclsResponse& response) const;
   void HandleDescribeConfigs(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) const;
+  // A link's file lacks the defaults of the cluster's brokers, so one of those describes the topics. If none responds,
+  // the client loses its connection, and asks elsewhere.
+  asio::awaitable<absl::Status> DescribeConfigsAsLink(const DescribeConfigsRequest& request,
+                                                      DescribeConfigsResponse& response);
 
   asio::io_context& io_;
   const KraftMemberConfig& config_;

@@ -140,6 +140,7 @@ class ModelCluster::Node final : public RequestHandler {
 
   void Fill(const ApiVersionsRequest&, ApiVersionsResponse& response) {
     response.api_keys = ServedRequests::Versions();
+    response.api_keys.push_back({ApiKey::kAlterReplicaLogDirs, 0, 2});  // by which BrokerRelay knows Kafka's brokers
   }
 
   // The link's broker passes on what its own client has sent to it.
