@@ -8,6 +8,7 @@
 #include "link/proof/link_audit.h"
 #include "link/topics/source_settings.h"
 #include "log/check.h"
+#include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/records/source_consumer.h"
 
@@ -196,7 +197,18 @@ asio::awaitable<void> Link::ProtectCopies() {
   const TurnRelease release(target_turn_);
   if (stopping()) co_return;
   is_placing_ = true;
-  const absl::Status changed = co_await target_.placement().PutSettingsBack(FindUnprotected());
+  Admin::SettingChanges changes = FindUnprotected();
+  std::vector<std::string> overcompacted;
+  for (const auto& [copy, settings] : changes) {
+    const DescribedSettings* const source = FindSourceSettings(copy);
+    if (source != nullptr && !IsCompacted(*source) && !parts_.linked.overcompacted().contains(copy) &&
+        IsCompacting(parts_.member.image().SettingsOf(copy)[kCleanupPolicy]))
+      overcompacted.push_back(copy);
+  }
+  parts_.linked.NoteOvercompacted(overcompacted).IgnoreError();  // the compaction must end in any case
+  if (!overcompacted.empty())
+    notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOvercompacted(overcompacted)});
+  const absl::Status changed = co_await target_.placement().PutSettingsBack(std::move(changes));
   is_placing_ = false;
   if (!stopping()) target_failure_.Note(changed);
 }

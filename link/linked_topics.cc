@@ -27,12 +27,13 @@ constexpr char kHandingOver[] = "handing-over";  // a line of its own: a cut-ove
 constexpr char kPromotedLine[] = "promoted";
 // Then TOPIC NAME=VALUE... Releases that do not know such lines take them for comments.
 constexpr char kOwnSettings[] = "#own-settings ";
-constexpr char kStartsLine[] = "#starts ";      // then TOPIC PARTITION=OFFSET...; likewise
-constexpr char kFinishedLine[] = "#finished ";  // then TOPIC and the words of PrintPromotedTopic; likewise
-constexpr char kReplicasLine[] = "#replicas ";  // then TOPIC PARTITION BROKER...; likewise
-constexpr char kEndsLine[] = "#ends ";          // then TOPIC END,END..., after its kFinishedLine; likewise
-constexpr char kLostLine[] = "#lost ";          // then TOPIC PARTITION TOPIC-ID END BROKER...; likewise
-constexpr char kTroubleLine[] = "#trouble ";    // then TOPIC TEXT; likewise
+constexpr char kStartsLine[] = "#starts ";                // then TOPIC PARTITION=OFFSET...; likewise
+constexpr char kFinishedLine[] = "#finished ";            // then TOPIC and the words of PrintPromotedTopic; likewise
+constexpr char kReplicasLine[] = "#replicas ";            // then TOPIC PARTITION BROKER...; likewise
+constexpr char kEndsLine[] = "#ends ";                    // then TOPIC END,END..., after its kFinishedLine; likewise
+constexpr char kLostLine[] = "#lost ";                    // then TOPIC PARTITION TOPIC-ID END BROKER...; likewise
+constexpr char kTroubleLine[] = "#trouble ";              // then TOPIC TEXT; likewise
+constexpr char kOvercompactedLine[] = "#overcompacted ";  // then TOPIC; likewise
 
 // Returns the brokers that the words from `first` on name; none if one of them is no number.
 std::vector<BrokerId> ParseBrokerWords(const std::vector<std::string>& words, size_t first) {
@@ -135,6 +136,10 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
       found.content.troubles[words.first] = words.second;
       continue;
     }
+    if (absl::ConsumePrefix(&line, kOvercompactedLine)) {
+      found.content.overcompacted.emplace(line);
+      continue;
+    }
     if (absl::ConsumePrefix(&line, kReplicasLine)) {
       ParseReplicasLine(absl::StrSplit(line, ' '), found.content.wanted_replicas);
       continue;
@@ -217,6 +222,7 @@ absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics)
     changed.topics[name] = topic;
     changed.starts.erase(name);
     changed.finished.erase(name);
+    changed.overcompacted.erase(name);
   }
   std::erase_if(changed.lost, [&topics](const auto& lost) { return topics.contains(lost.first.topic); });
   return Replace(std::move(changed));
@@ -345,7 +351,15 @@ absl::Status LinkedTopics::SetTroubles(Troubles troubles) {
   return Replace(std::move(changed));
 }
 
+absl::Status LinkedTopics::NoteOvercompacted(const std::vector<std::string>& topics) {
+  if (topics.empty()) return absl::OkStatus();
+  Content changed = content_;
+  changed.overcompacted.insert(topics.begin(), topics.end());
+  return Replace(std::move(changed));
+}
+
 absl::Status LinkedTopics::Replace(Content content) {
+  std::erase_if(content.overcompacted, [&content](const std::string& name) { return !content.topics.contains(name); });
   std::erase_if(content.troubles, [&content](const auto& topic) { return !content.topics.contains(topic.first); });
   std::erase_if(content.starts, [&content](const auto& topic) { return !content.topics.contains(topic.first); });
   content.has_cut_over_begun = content.has_cut_over_begun && !content.topics.empty();
@@ -389,6 +403,7 @@ absl::Status LinkedTopics::Write(const Content& content) {
     absl::StrAppend(&text, kLostLine, partition.topic, " ", partition.partition, " ", each.topic_id.ToString(), " ",
                     each.end.value, " ", PrintBrokerWords(each.replicas), "\n");
   for (const auto& [name, why] : content.troubles) absl::StrAppend(&text, kTroubleLine, name, " ", why, "\n");
+  for (const std::string& name : content.overcompacted) absl::StrAppend(&text, kOvercompactedLine, name, "\n");
   absl::Status lost;
   bool is_written = false;
   for (const std::filesystem::path& path : paths_) {

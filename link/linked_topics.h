@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -98,12 +99,17 @@ class LinkedTopics {
   const Troubles& troubles() const { return content_.troubles; }
   absl::Status SetTroubles(Troubles troubles);
 
+  // The copies that were compacted at a time when their sources were not. Add and Remove forget a topic.
+  const std::set<std::string>& overcompacted() const { return content_.overcompacted; }
+  absl::Status NoteOvercompacted(const std::vector<std::string>& topics);
+
  private:
   struct Content {
     std::map<std::string, LinkedTopic> topics;
     std::map<std::string, TopicSettings> own_settings;  // by topic; of linked ones and others
     std::map<std::string, Starts> starts;               // of linked topics
     Troubles troubles;                                  // likewise
+    std::set<std::string> overcompacted;                // likewise
     PromotedTopics promoted, finished;
     WantedReplicas wanted_replicas;
     LostPartitions lost;

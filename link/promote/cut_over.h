@@ -163,8 +163,9 @@ class CutOver {
   // audit finds.
   asio::awaitable<absl::Status> TellWhatMayBeLost();
   void TellOfEarlierTroubles() const;  // that an earlier run of the link has noted, and this one cannot see
+  std::vector<std::string> ListOvercompacted() const;  // among the chosen copies
   void TellOfUnknown(const TransactionsByProducer& transactions) const;
-  asio::awaitable<void> TellOfLateRecords();  // in topics that were promoted before
+  asio::awaitable<void> TellOfHiddenLosses();  // in topics that were promoted before, or compacted too much
 
   const LinkParts& parts_;
   Link& link_;

@@ -168,7 +168,7 @@ void CutOver::TellOfExcuses(const AuditReport& report) const {
 
 void CutOver::TellOfProof(const AuditReport& report) const {
   TellOfExcuses(report);
-  if (!ProvesAllRecords(report))
+  if (!ProvesAllRecords(report) || !ListOvercompacted().empty())
     tell_("the audit has found nothing else that the target lacks");
   else if (link_.promoted_watch().written().empty() && link_.promoted_watch().ListReturned().empty())
     tell_("the target has all records");

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "link/promote/cut_over.h"
+#include "link/topics/source_settings.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -82,7 +83,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     tell_(absl::StrCat(to_abort, " open transactions would be aborted"));
     TellOfUnknown(transactions);
   }
-  co_await TellOfLateRecords();
+  co_await TellOfHiddenLosses();
   if (ids.skip_to) tell_(absl::StrCat("new producers at the target would get ids above ", *ids.skip_to));
   if (ids.is_distance_used_up) tell_(kDistanceIsUsedUp);
   TellOfAbsentBrokers();
@@ -152,7 +153,16 @@ void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {
                        "DESCRIBE for their transactional ids there"));
 }
 
-asio::awaitable<void> CutOver::TellOfLateRecords() {
+std::vector<std::string> CutOver::ListOvercompacted() const {
+  std::vector<std::string> copies;
+  for (const std::string& copy : parts_.linked.overcompacted())
+    if (fresh_.Has(copy)) copies.push_back(copy);
+  return copies;
+}
+
+asio::awaitable<void> CutOver::TellOfHiddenLosses() {
+  if (const std::vector<std::string> copies = ListOvercompacted(); !copies.empty())
+    tell_(DescribeOvercompacted(copies));
   if (!order_.without_source) co_await link_.promoted_watch().Look();
   for (const auto& [name, written] : link_.promoted_watch().written())
     tell_(absl::StrCat(name.ToString(), ": ", written.Describe()));

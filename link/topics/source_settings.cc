@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "fetcher/topic_patterns.h"
 #include "link/topics/stored_settings.h"
 #include "log/async_event.h"
 #include "log/deletion_settings.h"
@@ -140,6 +141,11 @@ bool IsForCleaner(absl::string_view setting) {
 bool IsCompacted(const DescribedSettings& topic) {
   const auto policy = topic.find(kCleanupPolicy);
   return policy != topic.end() && IsCompacting(policy->second.value.value_or(""));
+}
+
+std::string DescribeOvercompacted(const std::vector<std::string>& copies) {
+  return absl::StrCat("compacted at the target while the source was not: ", ListSomeNames(copies),
+                      ". Older values of keys may be missing; verify --records shows that");
 }
 
 std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,

@@ -36,6 +36,8 @@ bool IsForProducers(absl::string_view setting);
 // Returns true for the settings that say when and how the log cleaner compacts a topic.
 bool IsForCleaner(absl::string_view setting);
 bool IsCompacted(const DescribedSettings& topic);
+// Returns the warning about copies that were compacted while their sources were not.
+std::string DescribeOvercompacted(const std::vector<std::string>& copies);
 // Returns what makes a copy compacted as its source is, or ends that. Pure. The copy gets no retention, because it
 // follows the source's log start offset, and no segment.bytes (README.md).
 std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,

@@ -63,7 +63,7 @@ asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& targe
 }
 
 SettingsKeeper::SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
-                               const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
+                               const ClusterMetadata& target, LinkedTopics& linked, MayChange may_change,
                                const std::function<void(const FollowNotice&)>& notice)
     : tasks_(tasks),
       config_(config),
@@ -173,18 +173,19 @@ asio::awaitable<absl::Status> SettingsKeeper::CompactCopies() {
     }
   }
   if (changes.empty()) co_return result;
+  std::vector<std::string> overcompacted;
+  for (const auto& [copy, wanted] : changes)
+    if (!IsCompacted(known_.at(copy)) && !linked_.overcompacted().contains(copy)) overcompacted.push_back(copy);
+  linked_.NoteOvercompacted(overcompacted).IgnoreError();  // the compaction must end in any case
+  if (!overcompacted.empty())
+    notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOvercompacted(overcompacted)});
   is_changing_copies_ = true;
   const auto responses = co_await target_.ChangeSettings(std::move(changes));
   is_changing_copies_ = false;
   SLIP_CO_RETURN_IF_ERROR(responses.status());
   for (const AlterConfigsResourceResponse& response : *responses) {
-    const std::string& copy = response.resource_name;
-    if (response.error_code == KafkaError::kNone && known_.contains(copy) && !IsCompacted(known_.at(copy)))
-      notice_({.severity = NoticeSeverity::kWarning,
-               .text = absl::StrCat("the copy ", copy, " was compacted until now, and its source no longer is. ",
-                                    "It may lack older values of keys: verify --records shows that")});
     if (response.error_code == KafkaError::kNone) continue;
-    const std::string why = absl::StrCat("the target refuses the settings of topic ", copy, ": ",
+    const std::string why = absl::StrCat("the target refuses the settings of topic ", response.resource_name, ": ",
                                          WordsOfRefusal(response.error_code, response.error_message));
     result.Update(IsRetriable(response.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
   }

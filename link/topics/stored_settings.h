@@ -29,7 +29,7 @@ class SettingsKeeper {
 
   // All outlive this. `may_change` says whether a copy may get other settings now.
   SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
-                 const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
+                 const ClusterMetadata& target, LinkedTopics& linked, MayChange may_change,
                  const std::function<void(const FollowNotice&)>& notice);
 
   // Stores the settings of new copies at once, and compares all at least at each MirrorIntervals::settings, until
@@ -48,7 +48,7 @@ class SettingsKeeper {
 
   TaskGroup tasks_;
   const MirrorConfig& config_;
-  const LinkedTopics& linked_;
+  LinkedTopics& linked_;
   const std::function<void(const FollowNotice&)>& notice_;
   const MayChange may_change_;
   Admin source_, target_;

@@ -48,12 +48,14 @@ TEST(LinkedTopics, KeepTheTroublesOfLinkedTopics) {
     ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
     ASSERT_EQ(linked.Add({{"a", {"cluster-1", "a", Uuid{1, 2}}}}), absl::OkStatus());
     ASSERT_EQ(linked.SetTroubles({{"a", "a-0: in two\nlines"}, {"unlinked", "why"}}), absl::OkStatus());
+    ASSERT_EQ(linked.NoteOvercompacted({"a", "unlinked"}), absl::OkStatus());
   }
   LinkedTopics linked;
   ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
   EXPECT_EQ(linked.troubles(), (LinkedTopics::Troubles{{"a", "a-0: in two lines"}}));
+  EXPECT_EQ(linked.overcompacted(), std::set<std::string>{"a"});
   ASSERT_EQ(linked.Remove({"a"}), absl::OkStatus());
-  EXPECT_TRUE(linked.troubles().empty());
+  EXPECT_TRUE(linked.troubles().empty() && linked.overcompacted().empty());
 }
 
 TEST(LinkedTopics, ACutOverIsOnUntilAllTopicsHaveLeft) {
