@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "link/topics/noted_origins.h"
-#include "mirror/topics/topic_sync.h"
 
 namespace slipstream {
 namespace {
@@ -43,7 +42,7 @@ asio::awaitable<void> PromotedWatch::Run() {
 const TopicMetadata* PromotedWatch::FindAtSource(const PromotedTopic& topic) const {
   const auto found = source_.topics.find(topic.link.source_topic);
   const bool is_watched = found != source_.topics.end() && topic.link.source_cluster == source_.cluster_id &&
-                          IsWanted(topic.link.source_topic, config_).value_or(true) &&
+                          !config_.exclude.Matches(topic.link.source_topic).value_or(false) &&
                           !returned_.contains(topic.topic_id);
   return is_watched ? &found->second : nullptr;
 }

@@ -43,7 +43,7 @@ class PromotedWatch {
   std::vector<std::string> ListReturned() const;
 
  private:
-  // Returns nullptr if the source has deleted the topic or got it back, or the link was started without it.
+  // Returns nullptr if the source has deleted the topic or got it back, or --exclude names it.
   const TopicMetadata* FindAtSource(const PromotedTopic& topic) const;
   // Returns those of these promoted topics that are copied back to the source, or have been.
   asio::awaitable<std::set<std::string>> FindReturned(std::set<std::string> copies);

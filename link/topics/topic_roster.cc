@@ -155,8 +155,14 @@ absl::Status TopicRoster::CheckTopics(const std::function<bool(const std::string
   for (const auto& [topic, why] : naming_.refused())
     if (counts(topic)) return why;
   for (const auto& [name, link] : linked_.topics()) {
-    if (linked_.IsPromoted(name) || !counts(link.source_topic) || !IsWanted(link.source_topic, config_).value_or(true))
-      continue;
+    if (linked_.IsPromoted(name) || !counts(link.source_topic)) continue;
+    if (!IsWanted(link.source_topic, config_).value_or(true)) {
+      if (!at_source.contains(link.source_topic)) continue;
+      return absl::FailedPreconditionError(
+          absl::StrCat("the link no longer selects topic ", link.source_topic,
+                       ", so its copy may lack records; start the link with ",
+                       "that topic, or hand it over as it is with --excuse topic:", link.source_topic));
+    }
     if (const std::string now = config_.names.Of(link.source_topic); now != name && image_.FindTopic(name) != nullptr)
       return absl::FailedPreconditionError(absl::StrCat(
           name, " lacks the newer records of topic ", link.source_topic, ", which the link now copies to ", now,

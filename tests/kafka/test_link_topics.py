@@ -221,7 +221,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.target.driver.create_topic("wave-apart", [[1]])
         self.assertEqual(forth.terminate(), EXIT_DONE, str(forth))
         self.driver.create_topic("wave-apart", [[1]])
-        forth = self.link(config, "wave-moved", "wave-live")
+        forth = self.link(config, "wave-moved", "wave-live", extra=("--exclude", "wave-straggling"))
         self.wait_until_caught_up(forth, 1)
 
         back_config = write_config(self.work, "back", f"127.0.0.1:{self.cluster.port}", OURS)
@@ -383,6 +383,30 @@ class PromoteStepsTest(TopicsTestCase):
 
 
 class StandbyTest(TopicsTestCase):
+    def test_a_restart_hides_nothing_from_promote(self):
+        """One wave has moved. Then a tool turns compaction on for a copy, and the link starts without most of its topics."""
+        topics = ("hid-moved", "hid-dropped", "hid-compacted")
+        for topic in topics:
+            self.driver.create_topic(topic, [[1]])
+            self.driver.produce(topic, 10)
+        config = self.config("forgetful", log_retention_ms=1234)
+        link = self.link(config, *topics)
+        self.wait_until_caught_up(link, 3)
+        self.promote(config, "hid-moved")
+        settings = Client(re.search(r"\blisteners=\w+://([^,\s]+)", config.read_text())[1]).settings("hid-moved")
+        self.assertEqual(settings["retention.ms"], str(7 * DAY_MS), "the link reports the default of the target's brokers")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        self.target.driver.alter_topic("hid-compacted", cleanup_policy="compact")
+        self.driver.produce("hid-moved", 4)
+        link = self.link(config, "hid-compacted")
+        link.wait_for_output("hid-moved-0: the source has got 4 records since the topic was promoted")
+        link.wait_for_output("compacted at the target while the source was not: hid-compacted")
+        wait_until(lambda: self.target.driver.topic_settings("hid-compacted")["cleanup.policy"] == "delete", "the protecting setting")
+        self.assertIn("no longer selects topic hid-dropped", self.promote(config, expected=EXIT_RUNTIME).stderr)
+        self.assertRegex(self.promote(config, "hid-compacted").stdout, "source was not: hid-compacted(?s:.*)has found nothing else")
+        self.promote(config, extra=("--excuse", "topic:*"))
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+
     def test_a_failover_keeps_the_settings_and_the_keys(self):
         """What happened: copies of compacted topics kept every value, and after a failover they lost their old keys."""
         month_ago = int(time.time() * 1000) - 30 * DAY_MS
