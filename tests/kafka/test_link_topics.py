@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import sys
 import time
 import urllib.request
 
@@ -10,7 +11,11 @@ from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, writ
 from kafka_cluster import free_port_range, kafka_script, wait_until
 from kafka_wire import WireClient, int32, request
 from log_files import read_log
+from program_runs import ROOT
 from test_link import OURS, LinkTestCase
+
+sys.path.append(str(ROOT / "tests" / "released"))
+from client import Client  # noqa: E402
 
 NOTES = "slipstream-mirror-promoted"
 DAY_MS = 86_400_000

@@ -109,6 +109,7 @@ class ClustersGateTest(GateTestCase):
         self.mirror("--group", ".*")
         self.target.create("own")
         self.assertEqual(self.gate("--topic", "orders,ordres"), {"topic:ordres": "not-at-source"})
+        self.assertEqual(self.gate("--topic", "order.,ordre."), {"topic:ordre.": "not-at-source"})
         self.assertEqual(self.gate("--topic", "x.*"), {"topic:*": "nothing-selected"})
         self.source.proxy.rules = {METADATA: forbid_orders}
         self.assertEqual(self.gate("--excuse", "group:*"), {"topic:orders": "source-unknown"})
