@@ -22,8 +22,8 @@ namespace {
 
 constexpr char kOwnSetting[] = "own ", kInheritedSetting[] = "inherited ";
 constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000};
-// Until the next comparison a copy is compacted, and would be promoted, by outdated settings. So few topics get it
-// often.
+// A copy is compacted by outdated settings until the next comparison, and a failover would set them. So a link with
+// 100 topics or fewer compares them every 5 seconds.
 constexpr std::chrono::milliseconds kCompareSettingsMin{5'000}, kCompareSettingsPerTopic{50};
 constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
 
