@@ -157,7 +157,9 @@ absl::Status TopicRoster::CheckTopics(const std::function<bool(const std::string
   for (const auto& [name, link] : linked_.topics()) {
     if (linked_.IsPromoted(name) || !counts(link.source_topic)) continue;
     if (!IsWanted(link.source_topic, config_).value_or(true)) {
-      if (!at_source.contains(link.source_topic)) continue;
+      // --exclude is a way to hand a topic over as it is.
+      if (!at_source.contains(link.source_topic) || config_.exclude.Matches(link.source_topic).value_or(false))
+        continue;
       return absl::FailedPreconditionError(
           absl::StrCat("the link no longer selects topic ", link.source_topic,
                        ", so its copy may lack records; start the link with ",
