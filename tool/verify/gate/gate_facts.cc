@@ -101,6 +101,7 @@ class GateGatherer {
       co_await AskWithSameOffsets();
     co_await AddLeftoverOffsets();
     co_await AddUnlistedTopics();
+    DropNamesThatArePatterns();
     if (options_.acls && a_->backup() != nullptr)
       facts().acls = co_await AskRestoredAcls(a_->backup()->plan().source, b_->cluster()->admin(), listed_);
     facts().promise = promise();
@@ -300,14 +301,6 @@ class GateGatherer {
   asio::awaitable<void> AddUnlistedTopics() {
     if (!facts().topics_listed.ok()) co_return;
     const std::set<std::string> literal = order_.filter.LiteralNames(), in_b = b_->ListTopics();
-    std::vector<std::string> listed;
-    listed.reserve(facts().topics.size());
-    for (const TopicFacts& topic : facts().topics) listed.push_back(topic.name);
-    const auto is_named = [&](const std::string& name) {  // a name with a point may match other topics
-      if (!literal.contains(name)) return false;
-      const absl::StatusOr<TopicPatterns> pattern = TopicPatterns::Parse({name});
-      return !pattern.ok() || !pattern->FindMisses(listed).value_or(std::vector<std::string>(1)).empty();
-    };
     std::set<std::string> unlisted = literal;
     if (a_->cluster() != nullptr) unlisted.merge(order_.filter.SourcesOf(in_b, order_.names, TopicOwners()));
     for (const TopicFacts& topic : facts().topics) unlisted.erase(topic.name);
@@ -315,12 +308,24 @@ class GateGatherer {
     const AuditedCluster::Topics found = co_await a_->AskTopics(std::move(unlisted));
     for (const auto& [name, source] : found) {
       const bool was_copied = IsStoredCopyOfA() && in_b.contains(order_.names.Of(name));
-      if (absl::IsNotFound(source.status()) && !was_copied && !is_named(name)) continue;  // it is B's own
+      if (absl::IsNotFound(source.status()) && !was_copied && !literal.contains(name)) continue;  // it is B's own
       TopicFacts& topic = AddTopic(name);
       topic.was_copied = was_copied;
       topic.source = source.ok() ? absl::UnavailableError("its list of topics lacks this one") : source.status();
     }
     for (const std::string& name : excluded_) AddTopic(name).excuse = "--exclude";
+  }
+
+  // A name with a point may match other topics. Then A need not have a topic of that name.
+  void DropNamesThatArePatterns() {
+    std::vector<std::string> found;
+    for (const TopicFacts& topic : facts().topics)
+      if (topic.source.ok()) found.push_back(topic.name);
+    std::erase_if(facts().topics, [&found](const TopicFacts& topic) {
+      if (!absl::IsNotFound(topic.source.status()) || topic.was_copied || !topic.excuse.empty()) return false;
+      const absl::StatusOr<TopicPatterns> pattern = TopicPatterns::Parse({topic.name});
+      return pattern.ok() && pattern->FindMisses(found).value_or(std::vector<std::string>(1)).empty();
+    });
   }
 
   TopicFacts& AddTopic(const std::string& name) {
