@@ -133,9 +133,7 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
 
 void CutOver::TellOfEarlierTroubles() const {
   constexpr size_t kNamedMax = 50;
-  LinkedTopics::Troubles troubles = parts_.linked.troubles();
-  for (const auto& [name, partition] : link_.partitions())
-    if (partition->copy.needs_help()) troubles.erase(partition->copy.target.topic);  // the audit names it
+  const LinkedTopics::Troubles& troubles = parts_.linked.troubles();
   std::vector<std::string> names;
   for (const auto& [copy, why] : troubles)
     if (fresh_.Has(copy)) names.push_back(copy);
