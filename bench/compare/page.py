@@ -1,4 +1,4 @@
-"""Runs the comparisons that docs/develop/performance.md shows, and writes their tables and charts there.
+"""Runs the comparisons that docs/develop/performance.md shows, and writes their tables there.
 
 Run it while nothing else runs. All of them take about 100 minutes. Name some to measure only those; the others stay as they are.
 """
@@ -17,47 +17,32 @@ PAGE = ROOT / "docs" / "develop" / "performance.md"
 @dataclass(frozen=True)
 class Section:
     """The text between <!-- NAME --> and <!-- end of NAME --> on the page."""
-    command: str    # behind scripts/compare
-    charted: str    # the column of the table that the chart shows; "": no chart
-    names: int = 1  # how many columns name a bar
+    command: str  # after scripts/compare
     takes_beside: bool = False  # the other program adds rows, and the peers stay
 
 
-CODEC_CASES = ("gzip-kafka", "zstd-kafka", "snappy-kafka", "lz4-kafka", "gzip-lead", "zstd-lead", "steady")
+CODEC_CASES = ("gzip-kafka", "zstd-kafka", "snappy-kafka", "lz4-kafka")
 SECTIONS = {
-    "catch-up": Section("follow --gb 2 --rounds 15", "MB/s"),
-    "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings", "MB/s"),
-    "catch-up-small": Section("follow --gb 2.5 --batches record --dir /dev/shm", "MB/s"),
-    "idle": Section("idle", "p99, ms", names=2),
-    "acks": Section("acks", "p99, ms"),
-    "start": Section("start", "seconds"),
-    "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm", "MB/s"),
-    "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm", "MB/s"),
-    "far": Section("far", "", takes_beside=True),
-    "audit": Section("audit", ""),
-    "large": Section("large", "", takes_beside=True),
-    "codecs": Section("codecs " + " ".join(f"--only {case}" for case in CODEC_CASES), "", takes_beside=True),
-    "tls": Section("tls --only sasl-ssl", "", takes_beside=True),
-    "long-backups": Section("restore --only ranges --only week", "", takes_beside=True),
-    "growth": Section("growth", ""),
+    "catch-up": Section("follow --gb 2 --rounds 15"),
+    "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings"),
+    "catch-up-small": Section("follow --gb 2.5 --batches record --dir /dev/shm"),
+    "idle": Section("idle"),
+    "acks": Section("acks"),
+    "start": Section("start"),
+    "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm"),
+    "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm"),
+    "far": Section("far", takes_beside=True),
+    "audit": Section("audit"),
+    "large": Section("large", takes_beside=True),
+    "codecs": Section("codecs " + " ".join(f"--only {case}" for case in CODEC_CASES), takes_beside=True),
+    "tls": Section("tls --only sasl-ssl", takes_beside=True),
+    "long-backups": Section("restore --only ranges --only week", takes_beside=True),
+    "growth": Section("growth"),
 }
 
 
 def written(section: Section, report: Report) -> str:
-    """Returns the table, and a bar chart of one column, as Mermaid draws it."""
-    text = f"`scripts/compare {section.command}`: {report.what}.\n\n{table(report.head, report.rows)}"
-    if not section.charted:
-        return text
-    column = report.head.index(section.charted)
-    names = ", ".join(f'"{", ".join(row[:section.names])}"' for row in report.rows)
-    return f"""{text}
-
-```mermaid
-xychart-beta horizontal
-    x-axis [{names}]
-    y-axis "{section.charted}"
-    bar [{", ".join(row[column] for row in report.rows)}]
-```"""
+    return f"`scripts/compare {section.command}`: {report.what}.\n\n{table(report.head, report.rows)}"
 
 
 def replace_section(page: str, name: str, text: str) -> str:
@@ -90,6 +75,6 @@ def main(options: argparse.Namespace) -> None:
     if unknown := [name for name in wanted if name not in SECTIONS]:
         raise SystemExit(f"scripts/compare page: no section '{unknown[0]}'; there are {', '.join(SECTIONS)}")
     for name in wanted:
-        replace_section(PAGE.read_text(), name, "")  # fails before the measurement if the page lacks the section
+        replace_section(PAGE.read_text(), name)  # fails before the measurement if the page lacks the section
         text = "\n\n".join(written(SECTIONS[name], report) for report in measure(SECTIONS[name], options.beside))
         PAGE.write_text(replace_section(PAGE.read_text(), name, text))  # at once: the next one may fail

@@ -36,9 +36,8 @@ class CompareTest(unittest.TestCase):
 
 class PageTest(unittest.TestCase):
     def test_a_section_is_replaced_and_the_rest_stays(self):
-        text = page.written(page.Section("idle --idle 2", "MB/s", names=2), Report("Two cores", ["who", "idle", "MB/s"], [["Kafka", "2", "7"]]))
+        text = page.written(page.Section("idle --idle 2"), Report("Two cores", ["who", "idle", "MB/s"], [["Kafka", "2", "7"]]))
         self.assertIn("`scripts/compare idle --idle 2`: Two cores.\n\n| who   | idle | MB/s |", text)
-        self.assertIn('x-axis ["Kafka, 2"]\n    y-axis "MB/s"\n    bar [7]', text)
         before = "a\n<!-- x -->\n<!-- end of x -->\nb\n"
         once = page.replace_section(before, "x", text)
         self.assertEqual(once, f"a\n<!-- x -->\n{text}\n<!-- end of x -->\nb\n")
