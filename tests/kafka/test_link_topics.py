@@ -244,7 +244,8 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertRegex(self.promote(back_config, expected=EXIT_RUNTIME).stderr,
                          r"the topic has no copy \(.*still written to.*\); solve that, or accept it with --excuse topic:wave-straggling")
         returned = self.promote(back_config, extra=("--excuse", "topic:wave-straggling")).stdout
-        self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (the target had deleted them before --failback)", returned)
+        self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (the target had deleted them before --failback)",
+                      returned)
         self.assertEqual(back.wait(60), EXIT_DONE, str(back))
         self.driver.produce("wave-moved", 5, first=120)
         self.assertRegex(self.promote(config).stdout, "moved back to the source: wave-moved\\.(?s:.*)all records of the topics that are promoted now")
