@@ -75,6 +75,6 @@ def main(options: argparse.Namespace) -> None:
     if unknown := [name for name in wanted if name not in SECTIONS]:
         raise SystemExit(f"scripts/compare page: no section '{unknown[0]}'; there are {', '.join(SECTIONS)}")
     for name in wanted:
-        replace_section(PAGE.read_text(), name)  # fails before the measurement if the page lacks the section
+        replace_section(PAGE.read_text(), name, "")  # fails before the measurement if the page lacks the section
         text = "\n\n".join(written(SECTIONS[name], report) for report in measure(SECTIONS[name], options.beside))
         PAGE.write_text(replace_section(PAGE.read_text(), name, text))  # at once: the next one may fail
