@@ -31,6 +31,8 @@ FORMS = (
     ("{}", (), "{}"),
     (of_spark('{"orders":{"0":100}}', "-", '{"logOffset":3}', "7", '{"orders":{"0":50}}'), (),
      of_spark('{"east.orders":{"0":60}}', "-", '{"logOffset":3}', "7", '{"east.orders":{"0":10}}')),
+    (of_spark('{"orders":{"0":100}}', '{"metadata":{"batchId":"7"},"shard-0":{"at":"49"}}'), (),
+     of_spark('{"east.orders":{"0":60}}', '{"metadata":{"batchId":"7"},"shard-0":{"at":"49"}}')),
     (of_spark('0:{"orders":{"0":100}}', "files:-", version="v2"), (), of_spark('0:{"east.orders":{"0":60}}', "files:-", version="v2")),
     ("partition:0,offset:100;partition:1,offset:-2", TOPIC, "partition:0,offset:60;partition:1,offset:-2"),
     ("partition: 1, offset: -2;\npartition: 0, offset: 100;", ("-t", "orders"), "partition:0,offset:60;partition:1,offset:-2"),

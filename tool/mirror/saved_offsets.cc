@@ -163,7 +163,15 @@ absl::StatusOr<SavedOffsets> ReadFlinkOffsets(absl::string_view text, const std:
   return saved;
 }
 
-// Other sources than Kafka write "-", a number, or an object without objects in it, such as {"logOffset":3}.
+bool HasPartitionNumber(const nlohmann::json& value) {
+  return value.is_object() &&
+         std::ranges::any_of(value.get_ref<const nlohmann::json::object_t&>(), [](const auto& entry) {
+           int64_t number = 0;
+           return absl::SimpleAtoi(entry.first, &number);
+         });
+}
+
+// Other sources than Kafka write "-", a number, or an object without partition numbers, such as {"logOffset":3}.
 absl::StatusOr<SavedOffsets> ReadSparkSource(absl::string_view line, bool has_name) {
   const size_t start = has_name ? line.find(':') + 1 : 0;  // 0 if there is no colon
   const absl::string_view value = absl::StripLeadingAsciiWhitespace(line.substr(start));
@@ -171,8 +179,7 @@ absl::StatusOr<SavedOffsets> ReadSparkSource(absl::string_view line, bool has_na
   saved.prefix = std::string(line);
   if (int64_t number = 0; value == "-" || absl::SimpleAtoi(value, &number)) return saved;
   SLIP_ASSIGN_OR_RETURN(const nlohmann::json object, ParseSavedObject(value));
-  if (std::none_of(object.begin(), object.end(), [](const nlohmann::json& each) { return each.is_object(); }))
-    return saved;
+  if (std::none_of(object.begin(), object.end(), HasPartitionNumber)) return saved;
   SLIP_ASSIGN_OR_RETURN(saved, ReadOffsetsByTopic(object));
   saved.prefix = std::string(line.substr(0, start));
   return saved;
