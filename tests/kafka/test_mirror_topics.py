@@ -48,7 +48,7 @@ class MirrorTopicsTest(MirrorTestCase):
             driver.produce("swapped", 100, first=first)
         before = self.settings_of("swapped", self.target), production.describe("swapped"), production.end_offsets("swapped"), production.acls()
         refused = self.mirror("swapped", extra=("--acls",), expected=EXIT_RUNTIME)
-        self.assertRegex(refused.stderr, "are not in the source's .* Check that source and target are not swapped")
+        self.assertRegex(refused.stderr, "are not in the source's .* nowhere else: check that source and target are not swapped")
         self.assertNotIn("delete swapped", refused.stderr)
         self.assertEqual(before, (self.settings_of("swapped", self.target), production.describe("swapped"),
                                   production.end_offsets("swapped"), production.acls()))
