@@ -125,7 +125,7 @@ asio::awaitable<absl::Status> CutOver::Prove() {
 
 asio::awaitable<absl::Status> CutOver::Pause() {
   co_await TellOfHiddenLosses();
-  if (is_by_topic()) co_await TellOfGroups();
+  if (!order_.without_source) co_await TellOfGroups();
   SLIP_CO_RETURN_IF_ERROR(CheckChoice());  // a pause of all topics would also let followers into the ISR of a new one
   is_paused_ = true;
   link_.PauseCopying(chosen_);

@@ -81,8 +81,21 @@ asio::awaitable<void> CutOver::TellOfGroups() {
   const std::function<asio::awaitable<absl::Status>()> read = [&] {
     return ReadSourceGroups(source_, link_.groups(), groups);
   };
-  if (const absl::Status result = co_await Persist(read); !result.ok())
-    tell_(absl::StrCat("the source does not tell which groups read these topics: ", result.message()));
+  absl::Status result;
+  if (is_by_topic())
+    result = co_await Persist(read);
+  else
+    result = co_await read();  // only once: all applications wait for this cut-over
+  if (!result.ok()) tell_(absl::StrCat("the source does not tell which groups read these topics: ", result.message()));
+  if (!is_by_topic()) {  // a cluster may have thousands of groups, so they share one line
+    std::vector<std::string> unselected;
+    for (const GroupAtSource& group : groups)
+      if (!group.is_copied && !group.TopicsAmong(chosen).empty()) unselected.push_back(group.id);
+    if (!unselected.empty())
+      tell_(absl::StrCat("no --group selects these groups, so the link does not copy their offsets: ",
+                         ListSomeNames(unselected)));
+    co_return;
+  }
   for (GroupAtSource& group : groups) {
     const auto copy = link_.groups().groups().find(group.id);
     group.runs_at_target = copy != link_.groups().groups().end() && copy->second.state == GroupState::kActiveAtTarget;
