@@ -198,11 +198,18 @@ asio::awaitable<void> Link::ProtectCopies() {
   if (stopping()) co_return;
   is_placing_ = true;
   Admin::SettingChanges changes = FindUnprotected();
+  const auto may_have_had_records = [this](const std::string& copy) {
+    const ClusterTopic* const topic = parts_.member.image().FindTopic(copy);
+    return topic == nullptr || std::ranges::any_of(topic->partitions, [this](const auto& partition) {
+             const HostedPartition* const hosted = Led(partition.second.partition);
+             return hosted == nullptr || hosted->log.log_end_offset() > Offset{0};
+           });
+  };
   std::vector<std::string> overcompacted;
   for (const auto& [copy, settings] : changes) {
     const DescribedSettings* const source = FindSourceSettings(copy);
     if (source != nullptr && !IsCompacted(*source) && !parts_.linked.overcompacted().contains(copy) &&
-        IsCompacting(parts_.member.image().SettingsOf(copy)[kCleanupPolicy]))
+        IsCompacting(parts_.member.image().SettingsOf(copy)[kCleanupPolicy]) && may_have_had_records(copy))
       overcompacted.push_back(copy);
   }
   parts_.linked.NoteOvercompacted(overcompacted).IgnoreError();  // the compaction must end in any case

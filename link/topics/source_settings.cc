@@ -144,8 +144,8 @@ bool IsCompacted(const DescribedSettings& topic) {
 }
 
 std::string DescribeOvercompacted(const std::vector<std::string>& copies) {
-  return absl::StrCat("compacted at the target while the source was not: ", ListSomeNames(copies),
-                      ". Older values of keys may be missing; verify --records shows that");
+  return absl::StrCat("compacted earlier at the target than at the source: ", ListSomeNames(copies),
+                      ". Older values of keys may be missing");
 }
 
 std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,

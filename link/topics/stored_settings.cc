@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "audit/audited_cluster.h"
+#include "audit/deletion_rules.h"
 #include "fetcher/client/same_topic.h"
 #include "link/topics/noted_origins.h"
 #include "link/topics/source_settings.h"
@@ -21,11 +23,27 @@ namespace slipstream {
 namespace {
 
 constexpr char kOwnSetting[] = "own ", kInheritedSetting[] = "inherited ";
-constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000};
+constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000}, kAskForEndsMax{1'000};
 // A copy is compacted by outdated settings until the next comparison, and a failover would set them. So a link with
 // 100 topics or fewer compares them every 5 seconds.
 constexpr std::chrono::milliseconds kCompareSettingsMin{5'000}, kCompareSettingsPerTopic{50};
 constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
+
+// Returns true if the cleaner may remove records from the copy that the source keeps.
+bool CompactsEarlier(const DescribedSettings& copy, const DescribedSettings& source) {
+  if (!IsCompacted(copy)) return false;
+  return !IsCompacted(source) || std::ranges::any_of(source, [&copy](const auto& wanted) {
+    const auto has = copy.find(wanted.first);
+    return IsForCleaner(wanted.first) && wanted.second.value && has != copy.end() &&
+           DeletesMore(wanted.first, has->second.value, wanted.second.value);
+  });
+}
+
+bool MayHaveHadRecords(const absl::StatusOr<TopicSide>& copy) {
+  return !copy.ok() || copy->partitions.empty() || std::ranges::any_of(copy->partitions, [](const auto& partition) {
+    return !partition.second.ok() || partition.second->end > Offset{0};
+  });
+}
 
 }  // namespace
 
@@ -173,12 +191,22 @@ asio::awaitable<absl::Status> SettingsKeeper::CompactCopies() {
     }
   }
   if (changes.empty()) co_return result;
-  std::vector<std::string> overcompacted;
+  std::set<std::string> suspects;
   for (const auto& [copy, wanted] : changes)
-    if (!IsCompacted(known_.at(copy)) && !linked_.overcompacted().contains(copy)) overcompacted.push_back(copy);
+    if (CompactsEarlier(present.at(copy), known_.at(copy)) && !linked_.overcompacted().contains(copy))
+      suspects.insert(copy);
+  std::vector<std::string> overcompacted;
+  if (!suspects.empty()) {
+    AuditedCluster target(tasks_, config_.target.client, target_.metadata(), "target", kAskForEndsMax);
+    const AuditedCluster::Topics topics = co_await target.AskTopics(std::move(suspects));
+    for (const auto& [copy, side] : topics)
+      if (MayHaveHadRecords(side) && !linked_.overcompacted().contains(copy)) overcompacted.push_back(copy);
+    std::erase_if(changes, [this](const auto& change) { return !may_change_(change.first); });  // promote has begun
+  }
   linked_.NoteOvercompacted(overcompacted).IgnoreError();  // the compaction must end in any case
   if (!overcompacted.empty())
     notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOvercompacted(overcompacted)});
+  if (changes.empty()) co_return result;
   is_changing_copies_ = true;
   const auto responses = co_await target_.ChangeSettings(std::move(changes));
   is_changing_copies_ = false;

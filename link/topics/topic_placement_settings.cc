@@ -8,6 +8,7 @@
 
 #include "link/topics/source_settings.h"
 #include "link/topics/topic_placement.h"
+#include "log/deletion_settings.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -91,6 +92,13 @@ asio::awaitable<absl::Status> TopicPlacement::PutSettingsBack(Admin::SettingChan
     if (settings.size() == 1 && settings.front().name == kUncleanElections &&
         !image_.OwnSettingsOf(topic).contains(kUncleanElections))
       older.insert(topic);
+  std::set<std::string> compacted;  // the source may have just ended its compaction, so nobody has to be at fault
+  for (const auto& [topic, settings] : changes) {
+    const TopicSettings own = image_.OwnSettingsOf(topic);
+    if (const auto policy = own.find(kCleanupPolicy); policy != own.end() && IsCompacting(policy->second) &&
+                                                      settings.size() == 1 && settings.front().name == kCleanupPolicy)
+      compacted.insert(topic);
+  }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(changes));
   const auto print = [](std::string* text, const IncrementalAlterableConfig& setting) {
     absl::StrAppend(text, setting.value ? absl::StrCat(setting.name, "=", *setting.value)
@@ -103,6 +111,9 @@ asio::awaitable<absl::Status> TopicPlacement::PutSettingsBack(Admin::SettingChan
       TellRefusal("restore the protecting settings of topic", topic, result.error_code, result.error_message);
     else if (older.contains(topic))
       completed.push_back(topic);
+    else if (compacted.contains(topic))
+      notice_({.text = absl::StrCat("set cleanup.policy=delete for the copy ", topic,
+                                    ", since its source is not compacted")});
     else
       notice_(
           {.severity = NoticeSeverity::kWarning,
