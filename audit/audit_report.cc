@@ -146,7 +146,9 @@ std::vector<AuditLine> SummarizeItems(const std::vector<AuditItem>& items) {
   for (const AuditItem& item : items) {
     if (item.cause == Cause::kAgrees) continue;
     const bool is_flag = item.cause == Cause::kFlag || item.cause == Cause::kAcceptedStart;
-    AuditLine& line = by_cause[{!item.fails, item.cause, item.kind, is_flag ? item.detail : ""}];
+    // After a semicolon come the item's own numbers. Items with them share one line, apart from the others.
+    const std::string flag = item.detail.substr(0, std::min(item.detail.find(';'), item.detail.size()) + 1);
+    AuditLine& line = by_cause[{!item.fails, item.cause, item.kind, is_flag ? flag : ""}];
     if (line.items++ == 0) line.example = item;
     line.offsets += item.offsets;
   }

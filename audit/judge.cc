@@ -21,7 +21,15 @@ struct Judgement {
   std::string detail{};
   int64_t offsets = 0;
   bool is_optional = false;  // a check that was refused, and that copying itself does not need
+  int64_t after_end = 0;     // offsets that the source still has after the end of the copy
 };
+
+// Returns the end of a detail. It keeps the user from deleting a source that has the only copy of records.
+std::string DescribeAfterEnd(int64_t offsets) {
+  if (offsets <= 0) return "";
+  return absl::StrCat("; the source still has ", offsets, offsets == 1 ? " offset" : " offsets",
+                      " after the copy's end");
+}
 
 Judgement Unanswered(Cause side, const absl::Status& why) { return {side, std::string(why.message())}; }
 
@@ -132,7 +140,8 @@ Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Pro
   // Records that were sent after the position may have filled the gap.
   const int64_t deleted = std::min(source.start, goal) - position.source;
   if (deleted > 0 && note.gap_excuse.empty() && note.sent_to == position.copy)
-    return {Cause::kGap, absl::StrCat("from offset ", position.source.value), deleted};
+    return {Cause::kGap, absl::StrCat("from offset ", position.source.value, DescribeAfterEnd(goal - source.start)),
+            goal - position.source};
   if (source.start >= goal && !note.gap_excuse.empty()) return {Cause::kAcceptedStart, note.gap_excuse, deleted};
   const int64_t lag = goal - position.source;
   return {Cause::kLag, absl::StrCat(lag, lag == 1 ? " offset" : " offsets"), lag};
@@ -175,7 +184,9 @@ std::optional<NotedPartition> FindNoted(const TopicFacts& topic, int32_t index) 
 Judgement JudgePartition(const TopicFacts& topic, int32_t index, Promise promise) {
   if (const std::optional<NotedPartition> noted = FindNoted(topic, index)) {
     const Judgement by_offsets = Worse(JudgeEnd(topic, *noted, promise), JudgeStart(topic, *noted), promise);
-    return Worse(by_offsets, JudgeHistory(topic, *noted), promise);
+    Judgement worst = Worse(by_offsets, JudgeHistory(topic, *noted), promise);
+    worst.after_end = noted->source.end - std::max(noted->source.start, noted->note.position().source);
+    return worst;
   }
   const absl::StatusOr<LogEnds> source = FactOf(topic.source->partitions, index);
   const absl::StatusOr<LogEnds> copy = FactOf(topic.copy->partitions, index);
@@ -312,8 +323,11 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
                    judgement.offsets};
     const auto excuses = [&](const std::string& excuse) { return IsExcused(item, excuse); };
     const auto excuse = item.fails ? std::ranges::find_if(facts.excused, excuses) : facts.excused.end();
-    if (excuse != facts.excused.end())
-      item = {kind, name, partition, Cause::kFlag, false, absl::StrCat("--excuse ", *excuse), item.offsets};
+    if (excuse != facts.excused.end()) {
+      item.cause = Cause::kFlag;
+      item.fails = false;
+      item.detail = absl::StrCat("--excuse ", *excuse, DescribeAfterEnd(judgement.after_end));
+    }
     report.items.push_back(std::move(item));
   };
   if (!facts.topics_listed.ok()) add(ItemKind::kTopic, "", Unanswered(Cause::kSourceUnknown, facts.topics_listed));

@@ -161,8 +161,12 @@ absl::Status CutOver::Refusal(const AuditReport& report, bool counts_lag) const 
 }
 
 void CutOver::TellOfExcuses(const AuditReport& report) const {
-  for (const AuditLine& line : SummarizeItems(report.items))
-    if (line.example.verdict() == Verdict::kExcused) tell_(absl::StrCat("excused: ", line.Describe()));
+  for (const AuditLine& line : SummarizeItems(report.items)) {
+    if (line.example.verdict() != Verdict::kExcused) continue;
+    const bool has_sum = line.example.kind == ItemKind::kPartition && line.items > 1 && line.offsets > 0;
+    tell_(
+        absl::StrCat("excused: ", line.Describe(), has_sum ? absl::StrCat("; ", line.offsets, " offsets in all") : ""));
+  }
   for (const std::string& warning : report.Warnings()) tell_(warning);
 }
 

@@ -175,7 +175,10 @@ absl::Status CutOver::CheckPartitions() const {
       return absl::FailedPreconditionError(
           absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
                        partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
-                       "; solve that, or hand it over as it is with --excuse partition:", name.ToString()));
+                       partition->copy.state() == MirrorState::kGap
+                           ? "; restart the link with --on-gap continue to copy the later records"
+                           : "; solve that",
+                       ", or hand it over as it is with --excuse partition:", name.ToString()));
   return absl::OkStatus();
 }
 

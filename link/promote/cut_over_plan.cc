@@ -36,6 +36,17 @@ std::vector<std::string> NameUncreated(const AuditReport& report) {
   return lines;
 }
 
+// Returns how many offsets the source still has for excused partitions that the link does not copy.
+int64_t CountLeftOut(const AuditReport& report, const LinkedPartitions::Map& partitions) {
+  int64_t offsets = 0;
+  for (const AuditItem& item : report.items) {
+    if (item.kind != ItemKind::kPartition || item.cause != Cause::kFlag) continue;
+    const auto found = partitions.find({item.name, item.partition});
+    if (found == partitions.end() || found->second->copy.state() != MirrorState::kRunning) offsets += item.offsets;
+  }
+  return offsets;
+}
+
 }  // namespace
 
 asio::awaitable<absl::Status> CutOver::Plan() {
@@ -70,11 +81,13 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   if (order_.without_source) {
     SLIP_CO_RETURN_IF_ERROR(co_await TellWhatMayBeLost());
   } else {
-    tell_(absl::StrCat(lag, " records are still to be copied; the source's producers must have stopped by then"));
+    const int64_t left_out = CountLeftOut(report, link_.partitions());
+    tell_(absl::StrCat(lag, " records are still to be copied",
+                       left_out > 0 ? absl::StrCat(", and ", left_out, " of stopped partitions would be left out") : "",
+                       "; the source's producers must have stopped by then"));
   }
   if (is_by_topic()) {
     TellOfRefusals(transactions);
-    co_await TellOfGroups();
   } else {
     const auto to_abort = std::ranges::count_if(fresh_.OpenTransactions(), [&](const OpenInCopy& open) {
       const auto known = transactions.find(open.producer_id);
@@ -83,6 +96,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     tell_(absl::StrCat(to_abort, " open transactions would be aborted"));
     TellOfUnknown(transactions);
   }
+  if (!order_.without_source) co_await TellOfGroups();
   co_await TellOfHiddenLosses();
   if (ids.skip_to) tell_(absl::StrCat("new producers at the target would get ids above ", *ids.skip_to));
   if (ids.is_distance_used_up) tell_(kDistanceIsUsedUp);

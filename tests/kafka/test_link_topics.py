@@ -391,27 +391,42 @@ class PromoteStepsTest(TopicsTestCase):
 class StandbyTest(TopicsTestCase):
     def test_a_restart_hides_nothing_from_promote(self):
         """One wave has moved. Then a tool turns compaction on for a copy, and the link starts without most of its topics."""
-        topics = ("hid-moved", "hid-dropped", "hid-compacted")
+        topics = ("hid-moved", "hid-dropped", "hid-compacted", "hid-gap")
         for topic in topics:
             self.driver.create_topic(topic, [[1]])
             self.driver.produce(topic, 10)
+        self.driver.create_topic("hid-early", [[1]], cleanup_policy="compact", min_compaction_lag_ms=DAY_MS)
+        self.driver.produce("hid-early", 10, keys=10)
+        self.driver.create_topic("hid-empty", [[1]])
+        self.driver.commit_offset("hid-dropped", "hid-group", 3)
         config = self.config("forgetful", log_retention_ms=1234)
-        link = self.link(config, *topics)
-        self.wait_until_caught_up(link, 3)
+        link = self.link(config, *topics, "hid-early", "hid-empty")
+        self.wait_until_caught_up(link, 6)
+        wait_until(lambda: self.target.driver.topic_settings("hid-early")["cleanup.policy"] == "compact", "a compacted copy")
         self.promote(config, "hid-moved")
         settings = Client(re.search(r"\blisteners=\w+://([^,\s]+)", config.read_text())[1]).settings("hid-moved")
         self.assertEqual(settings["retention.ms"], str(7 * DAY_MS), "the link reports the default of the target's brokers")
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
-        self.target.driver.alter_topic("hid-compacted", cleanup_policy="compact")
+        for topic in "hid-compacted", "hid-empty":
+            self.target.driver.alter_topic(topic, cleanup_policy="compact")
         self.driver.produce("hid-moved", 4)
-        link = self.link(config, "hid-compacted")
+        self.target.driver.alter_topic("hid-early", min_compaction_lag_ms=0)
+        self.driver.produce("hid-gap", 12, first=10)
+        self.driver.delete_records("hid-gap", 0, 15)
+        link = self.link(config, "hid-compacted", "hid-early", "hid-empty", "hid-gap")
         link.wait_for_output("hid-moved-0: the source has got 4 records since the topic was promoted")
-        link.wait_for_output("compacted at the target while the source was not: hid-compacted")
+        link.wait_for_output("compacted earlier at the target than at the source: hid-compacted")
+        link.wait_for_output("compacted earlier at the target than at the source: .*hid-early")
+        link.wait_for_output("hid-gap-0 is not mirrored any more: .*--on-gap continue")
+        self.assertIn("restart the link with --on-gap continue", self.promote(config, "hid-gap", expected=EXIT_RUNTIME).stderr)
         wait_until(lambda: self.target.driver.topic_settings("hid-compacted")["cleanup.policy"] == "delete", "the protecting setting")
         self.assertIn("no longer selects topic hid-dropped", self.promote(config, expected=EXIT_RUNTIME).stderr)
-        self.assertRegex(self.promote(config, "hid-compacted").stdout, "source was not: hid-compacted(?s:.*)has found nothing else")
-        self.promote(config, extra=("--excuse", "topic:*"))
+        self.assertRegex(self.promote(config, "hid-compacted").stdout, "at the source: hid-compacted(?s:.*)has found nothing else")
+        self.assertIn(", and 7 of stopped partitions would be left out", self.promote(config, extra=("--excuse", "topic:*", "--dry-run")).stdout)
+        self.assertRegex(self.promote(config, extra=("--excuse", "topic:*")).stdout,
+                         "does not copy their offsets: hid-group(?s:.*)hid-gap-0.*still has 7 offsets after the copy's end")
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+        self.assertNotRegex(link.stderr, "compacted earlier .*hid-empty|settings that protect")
 
     def test_a_failover_keeps_the_settings_and_the_keys(self):
         """What happened: copies of compacted topics kept every value, and after a failover they lost their old keys."""
