@@ -107,7 +107,9 @@ class Copying:
         for number in range(1, 2 + int(seconds // 30)):
             new, grown = f"new{number}", chance.choice(("orders", "rows", "payments", "wave"))
             appears, early = chance.uniform(0, seconds), sorted(chance.uniform(0, seconds / 2) for _ in range(3))
-            settings = (("aging", "retention.ms", (AGING_DAYS - 2 * min(number, 4)) * DAY_MS + DAY_MS // 2),
+            # Each replica applies the retention by itself. If it rose again, a change of the leader could delete records.
+            kept_days = AGING_DAYS - 2 * min(1 + int(16 * early[0] / seconds), 4)
+            settings = (("aging", "retention.ms", kept_days * DAY_MS + DAY_MS // 2),
                         ("orders", "retention.ms", (30 + number) * DAY_MS),
                         ("rows", "max.message.bytes", 1_000_001 + round(early[2] * 1000)))  # it rises, since a mirror lowers no limit
             changes += [(appears, f"{new} appears", functools.partial(applications.create, east, new)),
