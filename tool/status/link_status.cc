@@ -1,6 +1,5 @@
 #include "tool/status/link_status.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -55,10 +54,6 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   status.reason_code = of_copy.reason_code;
   status.reason_trouble = of_copy.reason_trouble;
   status.since = of_copy.since;
-  if (absl::StrContains(status.reason, "the link first looks")) {  // each failback begins with this step
-    status.severity = NoticeSeverity::kInfo;
-    status.awaits_leader = 0;
-  }
   if (linked.copy.needs_help() || !linked.copy.is_copied_here()) {
     status.state = of_copy.state;
     return;

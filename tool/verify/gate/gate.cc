@@ -1,7 +1,6 @@
 #include "tool/verify/gate/gate.h"
 
 #include <absl/status/status.h>
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -72,12 +71,9 @@ struct EndedCopy {
     if (item.cause == Cause::kNoNote)
       return "the source has probably got records or a commit after the promote; stop its producers, and add "
              "--records to see the first difference";
-    if (item.cause == Cause::kGap && absl::StrContains(item.detail, "the source still has"))
-      return "keep the source's topic, and copy the later records with a mirror and --on-gap continue; --excuse gives "
-             "them up too";
     if (item.cause == Cause::kGap)
-      return "the source has got records that the promoted copy lacks, and has deleted them; stop its producers, and "
-             "accept the loss with --excuse";
+      return "the source has got records that the promoted copy lacks, and has deleted them; stop its producers, copy "
+             "any later records with a mirror and --on-gap continue, and only then accept the loss with --excuse";
     return "";
   }
 };
