@@ -428,8 +428,8 @@ class StandbyTest(TopicsTestCase):
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
         self.assertNotRegex(link.stderr, "compacted earlier .*hid-empty|settings that protect")
 
-    def test_a_failover_keeps_the_settings_and_the_keys(self):
-        """What happened: copies of compacted topics kept every value, and after a failover they lost their old keys."""
+    def test_the_failover_keeps_the_settings_and_the_keys(self):
+        """A copy is compacted as its source is, and loses no key after a failover. This test kills the source, so its name sorts last."""
         month_ago = int(time.time() * 1000) - 30 * DAY_MS
         self.driver.create_topic("schemas", [[1]], cleanup_policy="compact", segment_ms=1000, min_cleanable_dirty_ratio="0.01")
         self.driver.create_topic("kept", [[1]], retention_ms=90 * DAY_MS, max_message_bytes=2_000_000)
