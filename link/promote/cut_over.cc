@@ -1,5 +1,6 @@
 #include "link/promote/cut_over.h"
 
+#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -26,11 +27,13 @@ absl::Status SyncLinkLogDirs(LogManager& logs) {
   return absl::OkStatus();
 }
 
-// Returns a partition of any topic that no reassignment takes from `self` yet.
+// Returns a partition of any topic that no reassignment takes from `self` yet, or that still has `self` in its ISR. If
+// the last member of an ISR leaves for good, the partition stays without a leader.
 std::optional<TopicPartition> FindKeptPartition(const ClusterImage& image, BrokerId self) {
   for (const auto& [id, topic] : image.topics())
     for (const auto& [number, partition] : topic.partitions)
-      if (!IsLeavingPartition(self, topic, partition)) return partition.partition;
+      if (!IsLeavingPartition(self, topic, partition) || absl::c_linear_search(partition.isr, self))
+        return partition.partition;
   return std::nullopt;
 }
 
@@ -339,6 +342,8 @@ asio::awaitable<absl::Status> CutOver::RestoreSettings() {
   absl::Status read;
   if (link_.has_source() && !order_.without_source) {
     read = co_await link_.settings().ReadSource();
+    // A stop cancels the read, which must not count as a refusal by the source.
+    if (link_.stopping()) co_return absl::CancelledError("the link was stopped");
     if (!read.ok()) tell_(absl::StrCat("using the settings that the link has read before: ", read.message()));
   } else if (!order_.without_source) {
     read = absl::UnavailableError("the source does not respond");

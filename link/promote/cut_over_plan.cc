@@ -20,10 +20,27 @@ std::string DescribeAge(std::chrono::seconds age) {
   return absl::StrCat(age / std::chrono::hours(1), " hours");
 }
 
-// Returns lines that name the topics and partitions which the target lacks. All fit into the buffer of a socket.
-std::vector<std::string> NameUncreated(const AuditReport& report) {
+// Returns the source's partitions that the target lacks in topics of `promote --topic`. The audit skips these topics.
+std::vector<std::string> ListAddedSincePromote(const LinkParts& parts, const Link& link) {
+  const ClusterMetadata& source = link.source_metadata();
+  std::vector<std::string> names;
+  for (const auto& [copy, promoted] : parts.linked.promoted()) {
+    const std::string& name = promoted.link.source_topic;
+    const auto at_source = source.topics.find(name);
+    const ClusterTopic* const at_target = parts.member.image().FindTopic(copy);
+    if (at_source == source.topics.end() || at_target == nullptr) continue;
+    if (promoted.link.source_cluster != source.cluster_id || link.config().exclude.Matches(name).value_or(false))
+      continue;
+    for (const auto& [number, leader] : at_source->second.partitions)
+      if (!at_target->partitions.contains(number)) names.push_back(TopicPartition{name, number}.ToString());
+  }
+  return names;
+}
+
+// Returns lines with `names` and the report's missing topics and partitions. All fit into the buffer of a socket.
+std::vector<std::string> NameUncreated(const AuditReport& report, std::vector<std::string> names) {
   constexpr size_t kNamesInLine = 50, kLinesMax = 40;
-  std::vector<std::string> names, lines;
+  std::vector<std::string> lines;
   for (const AuditItem& item : report.items) {
     if (item.cause == Cause::kTopicMissing) names.push_back(absl::StrCat("topic ", item.name));
     if (item.cause == Cause::kPartitionMissing) names.push_back(TopicPartition{item.name, item.partition}.ToString());
@@ -139,7 +156,7 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
   TellOfFindings(report, "handed over as it is: ");
   TellOfEarlierTroubles();
-  for (const std::string& line : NameUncreated(report)) tell_(line);
+  for (const std::string& line : NameUncreated(report, ListAddedSincePromote(parts_, link_))) tell_(line);
   if (const std::optional<std::string> unwritable = DescribeUnwritable())
     tell_(absl::StrCat(*unwritable, "; start that broker if producers with acks=all have to wait"));
   co_return absl::OkStatus();
