@@ -289,7 +289,7 @@ asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
   if (!config_.accepts_gaps) result.Update(parts_->audit.CheckLossesAreHealed());
   const absl::Status damage =
       config_.accepts_gaps ? absl::OkStatus() : parts_->scrub.CheckNothingIsNew(store_.location());
-  result.Update(Annotate(damage, "the newest restore point is whole, but this run has found new damage"));
+  result.Update(Annotate(damage, "the newest restore point is intact, but this run has found new damage"));
   caught_up_ = result.ok();
   co_return result;
 }

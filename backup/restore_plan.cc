@@ -146,8 +146,7 @@ absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& o
   return absl::DataLossError(absl::StrCat(store.location(), " is damaged: ", absl::StrJoin(faults, ", "),
                                           more > 0 ? absl::StrCat(", and ", more, " more") : "",
                                           ". A rule of the bucket may have deleted objects; with versioning, restore "
-                                          "them. Other topics and restore points may be "
-                                          "whole"));
+                                          "them. Other topics and restore points may be intact"));
 }
 
 }  // namespace slipstream

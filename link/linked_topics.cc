@@ -153,9 +153,8 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
     if (words.size() > 4 && words[0] == kPromotedLine) {
       std::optional<PromotedTopic> promoted = ParsePromotedLine(words);
       if (!promoted)
-        return absl::DataLossError(
-            absl::StrCat(path.string(), ": line ", number, ": '", line,
-                         "' is damaged; if you remove it, the target's note of the topic counts"));
+        return absl::DataLossError(absl::StrCat(path.string(), ": line ", number, ": '", line,
+                                                "' is damaged; if you remove it, what is stored in the target counts"));
       found.content.promoted[words[1]] = *std::move(promoted);
       continue;
     }
@@ -266,7 +265,7 @@ std::optional<std::string> LinkedTopics::DescribeCompleted(const TopicPatterns& 
   std::vector<std::string> names;
   names.reserve(content_.finished.size());
   for (const auto& [name, topic] : content_.finished) names.push_back(name);
-  return absl::StrCat("the cut-over is complete: an earlier promote has handed over ", ListSomeNames(names));
+  return absl::StrCat("the cut-over is complete: an earlier run has promoted ", ListSomeNames(names));
 }
 
 absl::Status LinkedTopics::SetWantedReplicas(WantedReplicas wanted) {

@@ -248,7 +248,7 @@ absl::Status PartitionLog::FinishWrite(const absl::Status& written, ByteSpan run
   // Without producers there is nothing more to do. A flush may have failed the log meanwhile.
   if (!std::exchange(producers_staged_, false)) return failure_;
   // The records are written and cannot be taken back, so an error from here on fails the log (LOG-62).
-  return FailUnlessOk(ApplyToProducers(run), "cannot note an aborted transaction");
+  return FailUnlessOk(ApplyToProducers(run), "cannot index an aborted transaction");
 }
 
 absl::Status PartitionLog::ApplyToProducers(ByteSpan run) {

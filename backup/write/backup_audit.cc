@@ -204,7 +204,7 @@ absl::Status BackupAudit::CheckLossesAreHealed() const {
     return WithTrouble(
         absl::DataLossError(absl::StrCat(
             "the store has lost records that could not be copied again, such as ", name.ToString(), " from offset ",
-            loss.offsets.from.value, "; the newest restore point is whole. Check what deletes objects in the store")),
+            loss.offsets.from.value, "; the newest restore point is intact. Check what deletes objects in the store")),
         TroubleKind::kIncomplete);
   }
   return absl::OkStatus();

@@ -253,11 +253,11 @@ asio::awaitable<absl::Status> CutOver::ForgetTopics() {
     if (absl::IsCancelled(removed)) co_return removed;
     if (!removed.ok())
       tell_(absl::StrCat("group ", kPromotedGroup,
-                         " still notes the promoted topics, so no link continues them: ", removed.message()));
+                         " still lists the promoted topics, so no link continues them: ", removed.message()));
   } else if (!parts_.linked.promoted().empty()) {
     SLIP_CO_RETURN_IF_ERROR(parts_.linked.Remove(names));
     if (const absl::Status stored = co_await SyncNotes(); !stored.ok())
-      tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));
+      tell_(absl::StrCat("the target's list of promoted topics is not up to date: ", stored.message()));
   }
   if (chosen_.all) co_return parts_.linked.EndCutOver();
   tell_(absl::StrCat("promoted ", NameSomeTopics(names), "; the link continues with ", NameSomeTopics(copied_.Names()),

@@ -84,8 +84,7 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
     const auto is_finished = [&](const std::string& name) { return link_.IsFinished(config.names.Of(name)); };
     if (names.size() == config.topics.size() && std::ranges::all_of(names, is_finished)) co_return true;
     co_return absl::UnavailableError(
-        "the source does not respond, so it is not known whether it has topics that no earlier promote has handed "
-        "over");
+        "the source does not respond, so it is not known whether it has topics that no earlier run has promoted");
   }
   if (link_.config().failback) SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
   // The same log dir may serve a link for further topics, or for the same ones with --failback.
@@ -127,10 +126,10 @@ asio::awaitable<absl::Status> CutOver::CheckFinishedTopics() {
     if (!end.ok()) co_return Annotate(end.status(), "this link has not taken over the topics of an earlier promote");
     const PromotedTopic& topic = finished.at(partition.topic);
     if (OffsetsAfterPromote(topic, topic.link.source_topic_id, partition.partition, *end) > 0)
-      co_return absl::FailedPreconditionError(absl::StrCat(
-          "this link has not taken over topic ", partition.topic, ", and the source ",
-          topic.ends.empty() ? "may have" : "has", " records in ", partition.ToString(),
-          " that the earlier promote did not hand over; status says why, and a mirror can continue the topic"));
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("this link has not taken over topic ", partition.topic, ", and the source ",
+                       topic.ends.empty() ? "may have" : "has", " records in ", partition.ToString(),
+                       " that the promoted copy lacks; status says why, and a mirror can continue the topic"));
   }
   co_return absl::OkStatus();
 }

@@ -154,7 +154,7 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
     tell_(absl::StrCat("the source has not responded for ", copies - heard, " of ", copies,
                        " partitions since the link was started: nobody knows how many records they lack"));
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
-  TellOfFindings(report, "handed over as it is: ");
+  TellOfFindings(report, "promoted as it is: ");
   TellOfEarlierTroubles();
   for (const std::string& line : NameUncreated(report, ListAddedSincePromote(parts_, link_))) tell_(line);
   if (const std::optional<std::string> unwritable = DescribeUnwritable())
@@ -169,7 +169,7 @@ void CutOver::TellOfEarlierTroubles() const {
   for (const auto& [copy, why] : troubles)
     if (fresh_.Has(copy)) names.push_back(copy);
   if (names.empty()) return;
-  tell_(absl::StrCat("handed over as it is: the link had stopped copying ", ListSomeNames(names, kNamedMax), " (",
+  tell_(absl::StrCat("promoted as it is: the link had stopped copying ", ListSomeNames(names, kNamedMax), " (",
                      troubles.at(names.front()), ")"));
 }
 

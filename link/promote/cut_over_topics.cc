@@ -51,7 +51,7 @@ asio::awaitable<absl::Status> CutOver::Choose() {
   if (chosen_.all) co_return absl::OkStatus();
   // First: a cut-over that has begun cannot go on without its note.
   if (const absl::Status synced = co_await SyncNotes(); !synced.ok())
-    co_return Annotate(synced, "promote --topic cannot note its topics in the target");
+    co_return Annotate(synced, "promote --topic cannot store its list of topics in the target");
   SLIP_CO_ASSIGN_OR_RETURN(ChoiceToPromote choice,
                            ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.HandedOver()));
   chosen_ = std::move(choice.copies);

@@ -55,8 +55,7 @@ asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
   unfinished_.Update(given);
   if (given.ok()) {
     const absl::Status stored = co_await StorePromotedNotes(brokers_, *std::move(notes));
-    if (!stored.ok())
-      tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));
+    if (!stored.ok()) tell_(absl::StrCat("the target's list of promoted topics is not up to date: ", stored.message()));
   }
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
   co_return true;

@@ -168,7 +168,7 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
 void LostLink::TellPlan() const {
   const auto elected = static_cast<size_t>(std::ranges::count_if(orphans_, &Orphan::is_elected));
   if (elected > 0)
-    tell_(absl::StrCat("an earlier promote has begun to hand over ", elected, " partitions: this one does the rest"));
+    tell_(absl::StrCat("an earlier run has begun to promote ", elected, " partitions: this one does the rest"));
   if (elected < orphans_.size()) TellOfElection(orphans_.size() - elected);
   if (const auto open = std::ranges::count_if(producers_, &KnownProducer::is_to_abort); open > 0)
     tell_(absl::StrCat(open, " open transactions are aborted; the source may still commit them, ",

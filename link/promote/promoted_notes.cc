@@ -79,7 +79,7 @@ NoteKeeper::NoteKeeper(TaskGroup& tasks, const MirrorConfig& config, BrokerId se
       target_(tasks_, config.target.client, target, "target"),
       pause_(tasks_),
       synced_(tasks.io().get_executor()),
-      failure_(notice, "the target's notes of promoted topics are not up to date, so no topic is taken over") {}
+      failure_(notice, "the target's list of promoted topics is not up to date, so no topic is taken over") {}
 
 asio::awaitable<void> NoteKeeper::Run() {
   for (int failures = 0; !tasks_.cancelled();) {

@@ -193,7 +193,7 @@ void LinkAudit::AddUncopied() {
     if (config.failback && first != nullptr && !first->copy.is_copied_here() &&
         link_.source_metadata().topics.contains(from) && parts_.member.image().FindTopic(to) != nullptr)
       topic.excuse = "--failback leaves it alone";
-    if (link_.IsFinished(to)) topic.excuse = "an earlier promote has handed it over";
+    if (link_.IsFinished(to)) topic.excuse = "an earlier run has promoted it";
     uncopied_.insert(from);
   }
 }

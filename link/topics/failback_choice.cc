@@ -136,7 +136,7 @@ asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopic
       obstacles[to] = Undecided(noted.incomplete.message());
     else if (verdict == FailbackVerdict::kNotNoted)
       obstacles[to] =
-          LeftAlone(to, "no note in the source says that it came from here; name it with --topic to take it over");
+          LeftAlone(to, "the source has not stored that it came from here; name it with --topic to take it over");
     else if (verdict == FailbackVerdict::kTakeIfQuiet)
       watched.push_back(to);
     if (verdict == FailbackVerdict::kTakeIfQuiet && facts.is_noted) moved.push_back(to);

@@ -61,7 +61,7 @@ asio::awaitable<NotedOrigins> ReadNotedOrigins(Admin& cluster) {
   const GroupsWithOffsets read = co_await cluster.ReadGroups(has_notes, std::set<std::string>());
   NotedOrigins noted{.by_topic = {}, .incomplete = read.incomplete};
   for (const FetchedOffsetsOfGroup& group : read.groups) {
-    noted.incomplete.Update(cluster.GroupRefusal(group.group_id, "reading notes", group.error_code));
+    noted.incomplete.Update(cluster.GroupRefusal(group.group_id, "reading the origins of topics", group.error_code));
     for (const FetchedOffsetsOfTopic& topic : group.topics)
       for (const FetchedOffset& offset : topic.partitions)
         for (const auto& [from, origin] : ParseNotedOrigins(group.group_id, offset.metadata.value_or("")))

@@ -249,7 +249,7 @@ asio::awaitable<absl::Status> KeyRepair::List(TopicPartition source, TopicPartit
       AreDifferentTopics(checkpoint->target_topic_id, clusters_.TopicIdAtTarget(target).value_or(Uuid{})) ||
       AreDifferentTopics(checkpoint->source_topic_id, clusters_.source().topics.at(source.topic).topic_id))
     co_return AsRefusedRepair(source, absl::FailedPreconditionError(
-                                          "no mirror has noted that the target has a copy of this topic; check that "
+                                          "no checkpoint shows that the target has a copy of this topic; check that "
                                           "the clusters are not swapped, and first mirror it without --repair-keys"));
   StaleKeys::Copy copy{source, target, checkpoint->next.source, end, Offset{0}};
   directions_.ChangeNothing();

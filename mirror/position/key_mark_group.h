@@ -48,7 +48,7 @@ class KeyMarkGroup final : public KeyMarkStore {
             .partitions.push_back({mark->first.partition, Offset{0}, LeaderEpoch{-1}, PrintKeyMark(mark->second)});
       SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
                                co_await target_.CommitOffsets(kGroup, std::move(offsets), /*keep=*/true));
-      if (!refused.empty()) result = target_.GroupRefusal(kGroup, "storing key marks", refused.front().error);
+      if (!refused.empty()) result = target_.GroupRefusal(kGroup, "storing warnings about keys", refused.front().error);
     }
     co_return result;
   }

@@ -108,7 +108,7 @@ void FillAskedSettings(const absl::StatusOr<DescribedSettings>& source, const Ch
       value = given->second;
       chosen_by = "the mirror has set";
       if (!chosen.given.contains(kChosenEntry))
-        doubt = "; an earlier release has not noted whether that is from --topic-config or an old value of the source";
+        doubt = "; an earlier release has not stored whether that is from --topic-config or an old value of the source";
     } else if (!follows_source && !topic.copy_settings.ok()) {
       topic.asked = topic.copy_settings.status();
       return;

@@ -251,7 +251,7 @@ class NotedCopy {
       (co_await target_.Refresh()).IgnoreError();  // the next try shows it
     }
     if (IsRetriable(stored.status()))
-      facts_.topics_listed.Update(Annotate(stored.status(), "reading the mirror's key marks"));
+      facts_.topics_listed.Update(Annotate(stored.status(), "reading the mirror's warnings about keys"));
     if (!stored.ok()) co_return;
     std::set<TopicPartition> in_doubt;
     for (const FetchedOffsetsOfTopic& topic : *stored)

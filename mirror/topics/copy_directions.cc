@@ -156,7 +156,7 @@ asio::awaitable<absl::Status> CopyDirections::Write(Notes notes) {
   std::vector<OffsetCommitTopic> topics;
   for (const auto& [name, note] : notes)
     topics.push_back({name, {{0, Offset{0}, LeaderEpoch{-1}, PrintDirectionNote(note)}}});
-  const absl::Status stored = co_await target_.StoreNotes(kDirectionsGroup, std::move(topics), "noting the direction");
+  const absl::Status stored = co_await target_.StoreNotes(kDirectionsGroup, std::move(topics), "storing the direction");
   co_return IsWithoutGroups(stored) ? absl::OkStatus() : stored;
 }
 
@@ -170,9 +170,9 @@ asio::awaitable<absl::Status> CopyDirections::Prove(std::string from, std::strin
     if (copy.compared_at == std::chrono::steady_clock::time_point())
       co_return absl::UnavailableError(absl::StrCat("the target does not show topic ", to));
     if (Counts(copy)) co_return absl::OkStatus();
-    if (copy.opposite) co_return UnprovenDirection("a mirror has noted that the source has the copy of this topic");
+    if (copy.opposite) co_return UnprovenDirection("a mirror has stored that the source has the copy of this topic");
     if (copy.lacks_checkpoints || copy.is_shown || copy.is_settled)
-      co_return UnprovenDirection("no mirror has noted that the target has the copy of this topic");
+      co_return UnprovenDirection("no mirror has stored that the target has the copy of this topic");
     SLIP_CO_ASSIGN_OR_RETURN(const bool is_shown, co_await AreCheckpointsProof(from, to));
     (is_shown ? Of(from, to).is_shown : Of(from, to).lacks_checkpoints) = true;
   }

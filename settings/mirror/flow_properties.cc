@@ -197,7 +197,7 @@ void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& confi
           ", whose copies keep the source's offsets. If the source still has the topic and --source is the right "
           "cluster, delete the topic at the target: the link copies it again");
   AddTopicPatterns(table, "confirm.direction",
-                   "topics of which the target has the copy, where no mirror has noted that; needed once before "
+                   "topics of which the target has the copy, where no mirror has stored that; needed once before "
                    "--follow-deletes or --repair-keys delete there",
                    config.confirmed_copies)
       .RepeatedFlag("--confirm-direction")

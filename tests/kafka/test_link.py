@@ -230,7 +230,7 @@ class LinkTest(AuthorizedLinkTestCase):
         other = self.start("lead", "--log-dir", self.work / "another", "--listen", address, "--generate", "lost:2:1kB")
         link = self.link(config, "lost", source=address)
         wait_until(lambda: "#trouble lost" in (self.work / "survivor" / "slipstream-linked-topics").read_text(), lambda: f"the note of {link}")
-        self.assertRegex(self.check(EXIT_DONE, *dry_run).stdout, r"handed over as it is: .* or the source is another cluster\)")
+        self.assertRegex(self.check(EXIT_DONE, *dry_run).stdout, r"promoted as it is: .* or the source is another cluster\)")
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
         other.kill()
         link = self.link(config, "lost", source=address)  # leads without its source
@@ -285,7 +285,7 @@ class PromoteTest(LinkTestCase):
         self.assertIn("a failback with a mirror then saves their records", dry.stdout)
         self.kill_after_election(promote)
         producer = self.start_transaction(self.target, "orphan-open", end=20)
-        self.assertIn("an earlier promote has begun to hand over 3 partitions", self.check(EXIT_DONE, *promote).stdout)
+        self.assertIn("an earlier run has begun to promote 3 partitions", self.check(EXIT_DONE, *promote).stdout)
         producer.stdin.close()
         self.assertEqual(producer.wait(60), EXIT_DONE)
         wait_until(lambda: self.driver.topic_settings("orphan").items() <= self.target.driver.topic_settings("orphan").items(), "the settings")

@@ -232,7 +232,7 @@ class PromoteByTopicTest(TopicsTestCase):
         back_config = write_config(self.work, "back", f"127.0.0.1:{self.cluster.port}", OURS)
         back = self.link(back_config, "wave-.*", source=self.target.bootstrap, extra=("--failback", "--group", "slow-reader"))
         back.wait_for_output("leaves topic wave-live alone, because a link still copies it")
-        back.wait_for_output("leaves topic wave-apart alone, because no note")
+        back.wait_for_output("leaves topic wave-apart alone, because the source has not stored")
         back.wait_for_output("leaves topic wave-straggling alone, because it is still written to")
         back.wait_for_output("1/2 partitions caught up")
         self.driver.stop_load("wave-straggling")
@@ -384,7 +384,7 @@ class PromoteStepsTest(TopicsTestCase):
         self.assertEqual(without_controller.wait(), EXIT_CANNOT_START, str(without_controller))
         self.assertIn("a later link may have copies", without_controller.stderr)
         link = self.link(config, "done-.*")  # the next wave
-        self.assertIn("an earlier promote has handed it over", self.promote(config).stdout)
+        self.assertIn("an earlier run has promoted it", self.promote(config).stdout)
         self.assertEqual([self.target.driver.end_offsets(topic) for topic in (*topics, "done-later")], [[110], [110], [100]])
 
 

@@ -192,7 +192,7 @@ class ClustersGateTest(GateTestCase):
                 self.assertEqual(self.gate("--topic", "quiet"), findings, (name, flags))
             _, note = self.target.committed("slipstream-mirror-origins")["quiet", 0]
             self.target.commit("slipstream-mirror-origins", "quiet", 0, 0, re.sub(",chosen=[^,]*", "", note))  # as earlier releases
-            self.assertIn(f"{name}={less}; an earlier release has not noted",
+            self.assertIn(f"{name}={less}; an earlier release has not stored",
                           self.check(EXIT_DONE, "verify", "--complete", url(self.source), url(self.target), "--topic", "quiet").stdout)
             self.mirror("--exclude", "orders")
             self.assertEqual(self.gate("--topic", "quiet"), {})

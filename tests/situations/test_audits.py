@@ -161,7 +161,7 @@ class AuditTest(ProgramTestCase):
         job.start_without_last_record()
         lose_objects(job.command)
         job.source.proxy.rules = {}
-        job.end(EXIT_DIVERGENCE, says="(?s)the store has lost records.*the newest restore point is whole")
+        job.end(EXIT_DIVERGENCE, says="(?s)the store has lost records.*the newest restore point is intact")
         self.assertEqual(job.command.copied(), "abcde")
 
     def test_backup_fails_once_for_a_loss_that_it_cannot_heal(self):

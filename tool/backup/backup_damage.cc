@@ -62,7 +62,7 @@ std::string AdviseWholeRestorePoint(const OpenedBackup& backup, const RestorePoi
       whole = &restore_point;
   return whole == nullptr
              ? ""
-             : absl::StrCat(". The last whole restore point is --at '", FormatMomentTime(whole->time), "'");
+             : absl::StrCat(". The last intact restore point is --at '", FormatMomentTime(whole->time), "'");
 }
 
 }  // namespace slipstream

@@ -168,7 +168,7 @@ absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup
     return absl::OkStatus();
   }
   return WithExitCode(
-      absl::DataLossError(absl::StrCat(listed.message(), ", and --accept-gaps restores the whole records",
+      absl::DataLossError(absl::StrCat(listed.message(), ", and --accept-gaps restores the intact records",
                                        AdviseWholeRestorePoint(backup, plan.summary))),
       ExitCode::kDivergence);
 }
@@ -178,7 +178,7 @@ absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreFlags
   if (backup.catalog.damage().ok() || !flags.at.empty() || resumes || flags.accepts_gaps) return absl::OkStatus();
   return WithExitCode(
       absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest restore point, or give "
-                          "--at a whole one from `backup list`"),
+                          "--at an intact one from `backup list`"),
       ExitCode::kDivergence);
 }
 
@@ -305,7 +305,7 @@ absl::Status NarrowPlan(const OpenedBackup& backup, const PartitionRanges& range
                                 "lost offsets from ", needed.reached.value, " on"));
   }
   if (absl::IsDataLoss(listed) && !is_explained)
-    PrintTrouble(absl::StrCat("the chosen records are whole, but the lost objects may have ",
+    PrintTrouble(absl::StrCat("the chosen records are intact, but the lost objects may have ",
                               appends ? "" : "the offsets of their groups, or ", "the outcomes of their transactions"));
   return absl::OkStatus();
 }

@@ -274,7 +274,7 @@ class ClusterAppendRun {
     const auto surveys = SurveyRecords(*backup_.store, plan, append.ledger, uncounted);
     if (absl::IsDataLoss(surveys.status()))
       return WithExitCode(
-          absl::DataLossError(absl::StrCat(surveys.status().message(), "; --accept-gaps appends the whole records")),
+          absl::DataLossError(absl::StrCat(surveys.status().message(), "; --accept-gaps appends the intact records")),
           ExitCode::kDivergence);
     if (!surveys.ok()) return WithBackupExitCode(surveys.status(), ExitCode::kCannotStart);
     append.surveys = *surveys;

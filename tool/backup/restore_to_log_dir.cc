@@ -129,7 +129,7 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
   const absl::StatusOr<RestoreResult> result = Restore(SystemFileIo(), *backup.store, restore.plan, options);
   if (absl::IsDataLoss(result.status()) && !restore.plan.on_damage)
     return WithExitCode(
-        absl::DataLossError(absl::StrCat(result.status().message(), "; --accept-gaps restores the whole records")),
+        absl::DataLossError(absl::StrCat(result.status().message(), "; --accept-gaps restores the intact records")),
         ExitCode::kDivergence);
   if (!result.ok()) return WithBackupExitCode(result.status(), ExitCode::kRuntime);
   if (const size_t lost = restore.lost->count(); lost > 0 && !flags.accepts_gaps)

@@ -299,7 +299,7 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
     return absl::OkStatus();
   }
   if (const absl::Status saved = progress.Save(); !saved.ok())
-    return WithExitCode(Annotate(saved, "cannot note what is written"), ExitCode::kCannotStart);
+    return WithExitCode(Annotate(saved, "cannot store the checkpoint"), ExitCode::kCannotStart);
   SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(std::move(config)), ExitCode::kUsage));
   LogDirRun run(*source, std::move(partitions), names, flags.skips_open_transactions, *producer, progress);
   SLIP_RETURN_IF_ERROR(run.Run());

@@ -192,7 +192,7 @@ absl::StatusOr<std::optional<std::string>> FindCompleted(const PromoteFlags& fla
   LostLink target(io, settings.member, [](const std::string&) {});
   bool has_copies = false;
   const absl::Status asked = RunMain(io, AskForCopies(target, has_copies));
-  if (!asked.ok()) return Annotate(asked, "the log dir notes an earlier promote, but a later link may have copies");
+  if (!asked.ok()) return Annotate(asked, "the log dir shows an earlier promote, but a later link may have copies");
   return has_copies ? std::nullopt : completed;
 }
 
@@ -227,7 +227,7 @@ absl::Status PromoteLostLink(const JoinSettings& settings, bool dry_run) {
     return linked.SetLost({});
   });
   if (!noted.ok())
-    PrintTrouble(absl::StrCat("the cut-over is complete, but the log dir does not note that: ", noted.message()));
+    PrintTrouble(absl::StrCat("the cut-over is complete, but that cannot be stored in the log dir: ", noted.message()));
   return result;
 }
 

@@ -173,14 +173,14 @@ void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
   AddPathFlag(command, "--target-config", flags.target_config, "the file that the link was started with")->required();
   CLI::Option* const without_source =
       command.add_flag("--without-source", flags.without_source,
-                       "the source is lost: hand over what was copied, without waiting for more");
+                       "the source is lost: promote what was copied, without waiting for more");
   AddListFlag(command, "--topic", flags.topics,
-              "hand over only these topics, written as for mirror --topic, while the link goes on for the others; "
+              "promote only these topics, written as for mirror --topic, while the link goes on for the others; "
               "may be repeated")
       ->excludes(without_source)
       ->check(NotEmpty());
   AddListFlag(command, "--excuse", flags.excused,
-              "hand over although the audit does not prove this item: topic:NAME, settings:TOPIC, "
+              "promote although the audit does not prove this item: topic:NAME, settings:TOPIC, "
               "partition:TOPIC-NUMBER or group:NAME; may be repeated");
   command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
 }
