@@ -313,9 +313,11 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   });
 
   const auto writes_nothing = [](const RestoreFlags& flags) { return flags.dry_run || flags.check; };
-  AddCommand<RestoreFlags>(app, chosen,
-                           {"restore", "write a restore point of a backup into a running cluster, or a log dir",
-                            kRestoreExamples, AddRestoreFlags, RunRestore, writes_nothing});
+  CLI::App& restore =
+      AddCommand<RestoreFlags>(app, chosen,
+                               {"restore", "write a restore point of a backup into a running cluster, or a log dir",
+                                kRestoreExamples, AddRestoreFlags, RunRestore, writes_nothing});
+  AddLogFlags(restore, chosen.log);
 }
 
 void AddServingCommands(CLI::App& app, CommandLine& chosen) {

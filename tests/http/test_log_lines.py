@@ -33,3 +33,7 @@ class LogLinesTest(ProgramTestCase):
         self.assertIn(address, line["text"])
         self.assertRegex(self.check(EXIT_CANNOT_START, *follow, "--log-format", "journald").stderr, f"^<3>broker {address}: ")
         self.assertRegex(self.check(EXIT_CANNOT_START, *follow).stderr, f"^slipstream: broker {address}: ")
+
+    def test_a_restore_has_the_format(self):
+        run = self.check(EXIT_CANNOT_START, "restore", self.work / "absent", "--check", "--log-format", "json")
+        self.assertEqual(json.loads(run.stderr)["level"], "error")
