@@ -84,8 +84,9 @@ void LinkChecks::TakeStock(Promise& promise) const {
   for (const TopicPartition& name : SourcePartitions())
     if (promise.Covers(name.topic)) promise.ends[name] = source_.LogOf(kSourceBroker, name).end();
   if (!options_.source.has_group || promise.without_source) return;
+  // After an earlier promote of a topic, its offsets at the target belong to the target's consumers.
   for (const auto& [name, offset] : source_.groups()[kReaders])
-    if (promise.Covers(name.topic)) promise.group_offsets[name] = offset.committed_offset;
+    if (promise.Covers(name.topic) && !delivered_.contains(name)) promise.group_offsets[name] = offset.committed_offset;
 }
 
 void LinkChecks::CheckDelivered(const Promise& promise, const std::vector<std::string>& lines) {
