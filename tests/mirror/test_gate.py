@@ -110,6 +110,7 @@ class ClustersGateTest(GateTestCase):
         self.target.create("own")
         self.assertEqual(self.gate("--topic", "orders,ordres"), {"topic:ordres": "not-at-source"})
         self.assertEqual(self.gate("--topic", "order.,ordre."), {"topic:ordre.": "not-at-source"})
+        self.assertEqual(self.gate("--topic", "or.ers"), {"topic:or.ers": "not-at-source"})
         self.assertEqual(self.gate("--topic", "x.*"), {"topic:*": "nothing-selected"})
         self.source.proxy.rules = {METADATA: forbid_orders}
         self.assertEqual(self.gate("--excuse", "group:*"), {"topic:orders": "source-unknown"})
