@@ -212,9 +212,7 @@ asio::awaitable<void> Link::ProtectCopies() {
         IsCompacting(parts_.member.image().SettingsOf(copy)[kCleanupPolicy]) && may_have_had_records(copy))
       overcompacted.push_back(copy);
   }
-  parts_.linked.NoteOvercompacted(overcompacted).IgnoreError();  // the compaction must end in any case
-  if (!overcompacted.empty())
-    notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOvercompacted(overcompacted)});
+  ReportOvercompacted(overcompacted, parts_.linked, notice_);
   const absl::Status changed = co_await target_.placement().PutSettingsBack(std::move(changes));
   is_placing_ = false;
   if (!stopping()) target_failure_.Note(changed);
@@ -284,6 +282,7 @@ asio::awaitable<std::chrono::nanoseconds> Link::BetweenRefreshes() {
   positions_.BeginWhereLeading();
   ends_.AskLeaders();
   parts_.linked.SetTroubles(partitions_.FindTroubles(parts_.linked)).IgnoreError();  // the next look tries again
+  parts_.linked.NoteOvercompacted({}).IgnoreError();                                 // repeats a write that has failed
   co_return kLookAnyway;
 }
 

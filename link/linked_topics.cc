@@ -351,10 +351,9 @@ absl::Status LinkedTopics::SetTroubles(Troubles troubles) {
 }
 
 absl::Status LinkedTopics::NoteOvercompacted(const std::vector<std::string>& topics) {
-  if (topics.empty()) return absl::OkStatus();
-  Content changed = content_;
-  changed.overcompacted.insert(topics.begin(), topics.end());
-  return Replace(std::move(changed));
+  for (const std::string& name : topics)
+    if (content_.topics.contains(name) && content_.overcompacted.insert(name).second) has_unwritten_ = true;
+  return has_unwritten_ ? Write(content_) : absl::OkStatus();
 }
 
 absl::Status LinkedTopics::Replace(Content content) {
@@ -411,6 +410,7 @@ absl::Status LinkedTopics::Write(const Content& content) {
     is_written = is_written || replaced.ok();
     lost.Update(replaced);
   }
+  if (is_written) has_unwritten_ = false;
   return is_written ? absl::OkStatus() : lost;
 }
 

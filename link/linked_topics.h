@@ -101,6 +101,7 @@ class LinkedTopics {
 
   // The copies that were compacted at a time when their sources were not. Add and Remove forget a topic.
   const std::set<std::string>& overcompacted() const { return content_.overcompacted; }
+  // Unlike other changes, this one holds even after an error. The next call or change then writes it to the files.
   absl::Status NoteOvercompacted(const std::vector<std::string>& topics);
 
  private:
@@ -127,6 +128,7 @@ class LinkedTopics {
   std::vector<std::filesystem::path> paths_;
   int64_t changes_ = 0;  // how often the files were written
   Content content_;
+  bool has_unwritten_ = false;  // the files lack some of `content_.overcompacted`
 };
 
 }  // namespace slipstream

@@ -80,6 +80,15 @@ asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& targe
   co_return stored;
 }
 
+void ReportOvercompacted(const std::vector<std::string>& copies, LinkedTopics& linked,
+                         const std::function<void(const FollowNotice&)>& notice) {
+  if (copies.empty()) return;
+  std::string text = DescribeOvercompacted(copies);
+  if (const absl::Status noted = linked.NoteOvercompacted(copies); !noted.ok())
+    absl::StrAppend(&text, ". A restart forgets this until the link can write its file: ", noted.message());
+  notice({.severity = NoticeSeverity::kWarning, .text = std::move(text)});
+}
+
 SettingsKeeper::SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
                                const ClusterMetadata& target, LinkedTopics& linked, MayChange may_change,
                                const std::function<void(const FollowNotice&)>& notice)
@@ -203,9 +212,7 @@ asio::awaitable<absl::Status> SettingsKeeper::CompactCopies() {
       if (MayHaveHadRecords(side) && !linked_.overcompacted().contains(copy)) overcompacted.push_back(copy);
     std::erase_if(changes, [this](const auto& change) { return !may_change_(change.first); });  // promote has begun
   }
-  linked_.NoteOvercompacted(overcompacted).IgnoreError();  // the compaction must end in any case
-  if (!overcompacted.empty())
-    notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOvercompacted(overcompacted)});
+  ReportOvercompacted(overcompacted, linked_, notice_);
   if (changes.empty()) co_return result;
   is_changing_copies_ = true;
   const auto responses = co_await target_.ChangeSettings(std::move(changes));

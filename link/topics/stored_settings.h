@@ -22,6 +22,10 @@ DescribedSettings ParseStoredSettings(absl::string_view text);  // leaves out wh
 // Returns them by the names of the copies.
 asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& target);
 
+// Notes these copies for promote, and warns of them. The warning also says if the note is not on the disk.
+void ReportOvercompacted(const std::vector<std::string>& copies, LinkedTopics& linked,
+                         const std::function<void(const FollowNotice&)>& notice);
+
 // Used on one thread.
 class SettingsKeeper {
  public:

@@ -195,8 +195,10 @@ void TopicRoster::StoreFirstId(const std::string& copy, const TopicMetadata& sou
         found->second->last_batch)
       return;
   }
+  const bool is_overcompacted = linked_.overcompacted().contains(copy);  // Add forgets that
   // After an error the next refresh tries again.
   linked_.Add({{copy, {linked->source_cluster, linked->source_topic, source.topic_id}}}).IgnoreError();
+  if (is_overcompacted) linked_.NoteOvercompacted({copy}).IgnoreError();
 }
 
 void TopicRoster::AddForbidden() {

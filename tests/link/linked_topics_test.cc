@@ -241,6 +241,17 @@ TEST_F(LinkedTopicsOnTwoDisks, AChangeForWhichOneHasNoRoomIsTakenBack) {
   EXPECT_FALSE(restarted.has_cut_over_begun());
 }
 
+TEST_F(LinkedTopicsOnTwoDisks, EarlyCompactionIsRememberedAndWrittenLater) {
+  io_.before_write = [](const std::filesystem::path&) { return absl::ResourceExhaustedError("no space"); };
+  EXPECT_TRUE(absl::IsResourceExhausted(linked_.NoteOvercompacted({"orders"})));
+  EXPECT_EQ(linked_.overcompacted(), std::set<std::string>{"orders"});
+  io_.before_write = nullptr;
+  ASSERT_EQ(linked_.NoteOvercompacted({}), absl::OkStatus());
+  LinkedTopics restarted;
+  ASSERT_EQ(restarted.Open(io_, log_dirs_), absl::OkStatus());
+  EXPECT_EQ(restarted.overcompacted(), std::set<std::string>{"orders"});
+}
+
 TEST_F(LinkedTopicsOnTwoDisks, ALostOneIsLeftOut) {
   for (const absl::Status& error : {absl::UnavailableError("input/output error"), absl::NotFoundError("unmounted")}) {
     FailSecond(error);
