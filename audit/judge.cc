@@ -352,6 +352,19 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
   return report;
 }
 
+void CountExcusedWithoutNote(const TopicFacts& topic, AuditItem& item) {
+  if (!topic.source.ok() || !topic.copy.ok() || topic.notes.contains(item.partition)) return;
+  const auto source = topic.source->partitions.find(item.partition), copy = topic.copy->partitions.find(item.partition);
+  if (source == topic.source->partitions.end() || !source->second.ok()) return;
+  Offset from = source->second->start;
+  if (copy != topic.copy->partitions.end()) {
+    if (!copy->second.ok()) return;
+    from = std::max(from, copy->second->end);
+  }
+  item.offsets = std::max<int64_t>(0, source->second->end - from);
+  item.detail += DescribeAfterEnd(item.offsets);
+}
+
 std::vector<LateStart> FindLateStarts(const TopicFacts& topic) {
   return FindStarts(topic, [](const NotedPartition& partition) { return partition.MayStartLate(); });
 }

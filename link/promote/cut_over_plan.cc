@@ -22,16 +22,13 @@ std::string DescribeAge(std::chrono::seconds age) {
 
 // Returns the source's partitions that the target lacks in topics of `promote --topic`. The audit skips these topics.
 std::vector<std::string> ListAddedSincePromote(const LinkParts& parts, const Link& link) {
-  const ClusterMetadata& source = link.source_metadata();
   std::vector<std::string> names;
   for (const auto& [copy, promoted] : parts.linked.promoted()) {
     const std::string& name = promoted.link.source_topic;
-    const auto at_source = source.topics.find(name);
+    const TopicMetadata* const at_source = FindSourceOfPromoted(promoted, link.source_metadata(), link.config());
     const ClusterTopic* const at_target = parts.member.image().FindTopic(copy);
-    if (at_source == source.topics.end() || at_target == nullptr) continue;
-    if (promoted.link.source_cluster != source.cluster_id || link.config().exclude.Matches(name).value_or(false))
-      continue;
-    for (const auto& [number, leader] : at_source->second.partitions)
+    if (at_source == nullptr || at_target == nullptr) continue;
+    for (const auto& [number, leader] : at_source->partitions)
       if (!at_target->partitions.contains(number)) names.push_back(TopicPartition{name, number}.ToString());
   }
   return names;

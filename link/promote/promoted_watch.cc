@@ -14,6 +14,14 @@ constexpr std::chrono::seconds kLookAtPromoted{5};
 
 }  // namespace
 
+const TopicMetadata* FindSourceOfPromoted(const PromotedTopic& topic, const ClusterMetadata& source,
+                                          const MirrorConfig& config) {
+  const auto found = source.topics.find(topic.link.source_topic);
+  const bool counts = found != source.topics.end() && topic.link.source_cluster == source.cluster_id &&
+                      !config.exclude.Matches(topic.link.source_topic).value_or(false);
+  return counts ? &found->second : nullptr;
+}
+
 std::string PromotedWatch::Written::Describe() const {
   return absl::StrCat("the source has got ", offsets,
                       " records since the topic was promoted, which the target lacks: from offset ", from.value, " on");
@@ -39,24 +47,20 @@ asio::awaitable<void> PromotedWatch::Run() {
   }
 }
 
-const TopicMetadata* PromotedWatch::FindAtSource(const PromotedTopic& topic) const {
-  const auto found = source_.topics.find(topic.link.source_topic);
-  const bool is_watched = found != source_.topics.end() && topic.link.source_cluster == source_.cluster_id &&
-                          !config_.exclude.Matches(topic.link.source_topic).value_or(false) &&
-                          !returned_.contains(topic.topic_id);
-  return is_watched ? &found->second : nullptr;
+const TopicMetadata* PromotedWatch::FindWatched(const PromotedTopic& topic) const {
+  return returned_.contains(topic.topic_id) ? nullptr : FindSourceOfPromoted(topic, source_, config_);
 }
 
 asio::awaitable<void> PromotedWatch::Look() {
   std::erase_if(written_, [this](const auto& entry) {
     const auto promoted = linked_.promoted().find(entry.first.topic);
     if (promoted == linked_.promoted().end()) return true;
-    const TopicMetadata* const topic = FindAtSource(promoted->second);
+    const TopicMetadata* const topic = FindWatched(promoted->second);
     return topic == nullptr || !topic->partitions.contains(entry.first.partition);
   });
   std::vector<TopicPartition> names;
   for (const auto& [copy, promoted] : linked_.promoted())
-    if (const TopicMetadata* const topic = FindAtSource(promoted))
+    if (const TopicMetadata* const topic = FindWatched(promoted))
       for (const auto& [number, leader] : topic->partitions) names.push_back({promoted.link.source_topic, number});
   if (names.empty()) co_return;
   const PartitionReader::Offsets ends = co_await partitions_.EndsOf(std::move(names));
@@ -68,7 +72,7 @@ asio::awaitable<void> PromotedWatch::Look() {
   std::map<TopicPartition, Seen> seen;  // by the target's names
   std::set<std::string> grown;
   for (const auto& [copy, promoted] : linked_.promoted()) {
-    const TopicMetadata* const topic = FindAtSource(promoted);
+    const TopicMetadata* const topic = FindWatched(promoted);
     if (topic == nullptr) continue;
     for (const auto& [number, leader] : topic->partitions) {
       const auto end = ends.find({promoted.link.source_topic, number});

@@ -18,6 +18,10 @@
 
 namespace slipstream {
 
+// Returns nullptr if the source has deleted the topic or is another cluster, or --exclude names the topic.
+const TopicMetadata* FindSourceOfPromoted(const PromotedTopic& topic, const ClusterMetadata& source,
+                                          const MirrorConfig& config);
+
 // Used on one thread.
 class PromotedWatch {
  public:
@@ -44,7 +48,7 @@ class PromotedWatch {
 
  private:
   // Returns nullptr if the source has deleted the topic or got it back, or --exclude names it.
-  const TopicMetadata* FindAtSource(const PromotedTopic& topic) const;
+  const TopicMetadata* FindWatched(const PromotedTopic& topic) const;
   // Returns those of these promoted topics that are copied back to the source, or have been.
   asio::awaitable<std::set<std::string>> FindReturned(std::set<std::string> copies);
   void Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets, Offset end);

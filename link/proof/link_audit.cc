@@ -51,22 +51,6 @@ Offset LogStartOfFollower(const HostedPartition& hosted, BrokerId follower) {
   return hosted.replicas.LowWatermark(Offset{std::numeric_limits<int64_t>::max()}, is_it);
 }
 
-// A stopped partition has no note, so the judge cannot count what its excuse costs. A link's offsets are the source's.
-void CountExcusedWithoutNote(const TopicFacts& topic, AuditItem& item) {
-  if (!topic.source.ok() || !topic.copy.ok() || topic.notes.contains(item.partition)) return;
-  const auto source = topic.source->partitions.find(item.partition), copy = topic.copy->partitions.find(item.partition);
-  if (source == topic.source->partitions.end() || !source->second.ok()) return;
-  Offset from = source->second->start;
-  if (copy != topic.copy->partitions.end()) {
-    if (!copy->second.ok()) return;
-    from = std::max(from, copy->second->end);
-  }
-  item.offsets = std::max<int64_t>(0, source->second->end - from);
-  if (item.offsets > 0)
-    absl::StrAppend(&item.detail, "; the source still has ", item.offsets, item.offsets == 1 ? " offset" : " offsets",
-                    " after the copy's end");
-}
-
 }  // namespace
 
 LinkAudit::LinkAudit(const LinkParts& parts, Link& link, LinkAuditOrder order)
@@ -213,7 +197,7 @@ asio::awaitable<AuditReport> LinkAudit::Run() {
     if (topic.excuse.empty()) topics.emplace(topic.name, &topic);
   for (AuditItem& item : report.items) {
     AddReason(item);
-    if (item.kind == ItemKind::kPartition && item.cause == Cause::kFlag)
+    if (item.kind == ItemKind::kPartition && item.cause == Cause::kFlag)  // a stopped partition has no note
       CountExcusedWithoutNote(*topics.at(item.name), item);
     // A group that the source has forgotten is mostly out of use. It gets a warning, and holds up no cut-over.
     if (item.cause == Cause::kGroupAhead && forgotten_.contains(item.name)) item.fails = false;

@@ -19,12 +19,11 @@ namespace {
 constexpr int kTriesToGiveSettings = 20;  // the target's leaders and coordinators have just changed
 constexpr std::chrono::milliseconds kPauseBeforeGivingAgain{500};
 
-constexpr char kBatchBytesMax[] = "max.message.bytes";
-
 // Returns true if the default of the target's brokers would refuse or change records that the source took as they were.
 bool BreaksProducers(const std::string& name, const DescribedSetting& source, const DescribedSetting& target) {
   if (!IsForProducers(name) || !source.value || !target.inherited) return false;
-  return name == kBatchBytesMax ? LimitOf(target.inherited) < LimitOf(source.value) : target.inherited != source.value;
+  return name == kMaxMessageBytes ? LimitOf(target.inherited) < LimitOf(source.value)
+                                  : target.inherited != source.value;
 }
 
 std::string KeepsSettingsOfCopy(const std::string& topic, absl::string_view why) {
@@ -130,7 +129,7 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
 }
 
 bool IsForProducers(absl::string_view setting) {
-  return setting == kBatchBytesMax || setting == "message.timestamp.type";
+  return setting == kMaxMessageBytes || setting == "message.timestamp.type";
 }
 
 bool IsForCleaner(absl::string_view setting) {

@@ -12,7 +12,7 @@
 namespace slipstream {
 namespace {
 
-constexpr char kBatchBytesMax[] = "max.message.bytes", kInSyncReplicasMin[] = "min.insync.replicas";
+constexpr char kInSyncReplicasMin[] = "min.insync.replicas";
 constexpr uint64_t kDefaultBatchBytesMax = 1'048'588;
 // Kafka has the first two from 3.6 on, and the last one before 4.0.
 constexpr std::array<const char*, 3> kTimestampLimits = {
@@ -45,12 +45,12 @@ std::vector<IncrementalAlterableConfig> ChangesToward(const SettingValues& wante
 SettingValues SettingsToCreateWith(const RestoredTopic& topic) {
   SettingValues settings = {{"message.timestamp.type", "CreateTime"}};
   for (const auto& [name, value] : topic.settings)
-    if (DecidesAboutDeletion(name) || name == kBatchBytesMax) settings[name] = value;
+    if (DecidesAboutDeletion(name) || name == kMaxMessageBytes) settings[name] = value;
   if (topic.batch_bytes_max <= kDefaultBatchBytesMax) return settings;
   // The source may have lowered its limit after it took a batch.
   uint64_t bytes = 0;
-  if (!settings.contains(kBatchBytesMax) || !absl::SimpleAtoi(settings.at(kBatchBytesMax), &bytes)) bytes = 0;
-  settings[kBatchBytesMax] =
+  if (!settings.contains(kMaxMessageBytes) || !absl::SimpleAtoi(settings.at(kMaxMessageBytes), &bytes)) bytes = 0;
+  settings[kMaxMessageBytes] =
       absl::StrCat(std::min<uint64_t>(std::max(bytes, topic.batch_bytes_max), std::numeric_limits<int32_t>::max()));
   return settings;
 }
@@ -61,11 +61,11 @@ std::vector<IncrementalAlterableConfig> ChangesBeforeRecords(const RestoredTopic
   constexpr int64_t kNoLimit = std::numeric_limits<int64_t>::max();
   for (const char* name : kTimestampLimits)
     if (present.contains(name) && NumberIn(present, name) < kNoLimit) wanted[name] = absl::StrCat(kNoLimit);
-  const auto limit = static_cast<uint64_t>(NumberIn(present, kBatchBytesMax));
+  const auto limit = static_cast<uint64_t>(NumberIn(present, kMaxMessageBytes));
   if (limit > 0 && limit < topic.batch_bytes_max && topic.batch_bytes_max <= kDefaultBatchBytesMax)
-    wanted[kBatchBytesMax] = absl::StrCat(kDefaultBatchBytesMax);
+    wanted[kMaxMessageBytes] = absl::StrCat(kDefaultBatchBytesMax);
   else if (limit >= topic.batch_bytes_max)
-    wanted.erase(kBatchBytesMax);
+    wanted.erase(kMaxMessageBytes);
   LimitInSyncReplicas(present, replicas, wanted);
   return ChangesToward(wanted, present);
 }
@@ -75,7 +75,7 @@ std::vector<IncrementalAlterableConfig> ChangesAfterRecords(const RestoredTopic&
   SettingValues wanted = topic.settings;
   LimitInSyncReplicas(present, replicas, wanted);
   std::vector<IncrementalAlterableConfig> changes = ChangesToward(wanted, present);
-  std::vector<std::string> passing = {"message.timestamp.type", kBatchBytesMax};
+  std::vector<std::string> passing = {"message.timestamp.type", kMaxMessageBytes};
   passing.insert(passing.end(), kTimestampLimits.begin(), kTimestampLimits.end());
   for (const std::string& name : passing)
     if (const auto found = present.find(name); !wanted.contains(name) && found != present.end() && found->second.is_own)

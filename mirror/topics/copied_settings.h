@@ -19,6 +19,8 @@
 
 namespace slipstream {
 
+inline constexpr char kMaxMessageBytes[] = "max.message.bytes";
+
 // What counts for a setting that the source's topic has from its brokers.
 enum class DefaultsFrom : uint8_t {
   kLongerKept,  // the target's brokers, except where they would delete more than the source does
