@@ -163,13 +163,17 @@ void Link::StartWithSource() {
 asio::awaitable<std::optional<AuditReport>> Link::Audit() {
   const auto is_cutting_over = [this] { return leadership_.is_ending() || !leadership_.paused().empty(); };
   if (!has_partitions_ || is_cutting_over()) co_return std::nullopt;
+  if (parts_.linked.topics().empty() && std::chrono::steady_clock::now() < audit_empty_at_) co_return std::nullopt;
   const size_t promoted = parts_.linked.promoted().size();
   LinkAudit audit(parts_, *this, LinkAuditOrder());
   AuditReport report = co_await audit.Run();
   if (is_cutting_over() || parts_.linked.promoted().size() != promoted) co_return std::nullopt;
   // A failback may not have decided on any topic yet.
   const auto is_empty = [](const AuditItem& item) { return item.name.empty() && item.cause == Cause::kFlag; };
-  if (config_.failback && std::ranges::all_of(report.items, is_empty)) co_return std::nullopt;
+  if (config_.failback && std::ranges::all_of(report.items, is_empty)) {
+    audit_empty_at_ = std::chrono::steady_clock::now() + config_.intervals.refresh;
+    co_return std::nullopt;
+  }
   co_return report;
 }
 

@@ -152,6 +152,8 @@ class Link final : private Subscription::Events {
   std::optional<GroupSync> groups_;
   std::optional<SettingsKeeper> settings_;
   FailureNotice source_failure_, target_failure_;
+  // A failback without topics is not audited again before this.
+  std::chrono::steady_clock::time_point audit_empty_at_;
   std::chrono::steady_clock::time_point look_at_;  // at all partitions, not before
   InterruptibleSleep wake_;                        // of TendTarget
   AppendTurn target_turn_;                         // TopicPlacement takes one call at a time

@@ -36,13 +36,17 @@ int16_t AskedReplicas(const LinkConfig& config, const LinkParts& parts, LinkAudi
   return static_cast<int16_t>(std::min(static_cast<size_t>(config.replication_factor), hosts));
 }
 
-bool HasGroupBefore(const AuditFacts& facts, const TopicPartition& copy, Offset start) {
-  const auto is_before = [&](const AuditedOffset& offset) {
-    return offset.partition == copy && offset.place.highest < start;
-  };
-  return start > Offset{0} && std::ranges::any_of(facts.groups, [&](const GroupFacts& group) {
-           return group.offsets.ok() && std::ranges::any_of(*group.offsets, is_before);
-         });
+// Returns the place of the slowest group in each partition, by the copy's names.
+std::map<TopicPartition, Offset> FindSlowestGroups(const AuditFacts& facts) {
+  std::map<TopicPartition, Offset> slowest;
+  for (const GroupFacts& group : facts.groups) {
+    if (!group.offsets.ok()) continue;
+    for (const AuditedOffset& offset : *group.offsets) {
+      Offset& place = slowest.try_emplace(offset.partition, offset.place.highest).first->second;
+      place = std::min(place, offset.place.highest);
+    }
+  }
+  return slowest;
 }
 
 // Returns -1 if the follower has not fetched yet.
@@ -281,6 +285,8 @@ LinkAudit::Starts LinkAudit::AddStartsOfFollowers() {
 
 void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
   Starts added;
+  std::map<TopicPartition, Offset> slowest;
+  if (order_.moment == Moment::kBeforeCutOver) slowest = FindSlowestGroups(facts_);
   for (TopicFacts& topic : facts_.topics) {
     const auto noted = taken_over_.find(topic.copy_name);
     if (noted == taken_over_.end() || !topic.copy.ok()) continue;
@@ -292,8 +298,8 @@ void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
       if (is_new && known != settled.end() && known->second.contains(number))
         added[topic.copy_name][number] = start->second;
       // Both clusters delete old records at their own pace. That matters only if a group has not read them.
-      if (order_.moment == Moment::kBeforeCutOver && HasGroupBefore(facts_, {topic.copy_name, number}, start->second))
-        continue;
+      const auto group = slowest.find(TopicPartition{topic.copy_name, number});
+      if (start->second > Offset{0} && group != slowest.end() && group->second < start->second) continue;
       const Offset begin = std::min(start->second, note->second.position().source);
       note->second.pairs.back() = {begin, begin};
       note->second.start_excuse = "the target had deleted them before --failback";
