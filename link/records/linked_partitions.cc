@@ -107,7 +107,7 @@ void LinkedPartitions::GiveBack(const std::string& target_topic) {
 }
 
 std::string LinkedPartitions::HowToCopyAgain(const std::string& target_topic) const {
-  return slipstream::HowToCopyAgain(target_topic, target_.metadata());
+  return HowToLinkAgain(target_topic, target_.metadata());
 }
 
 void LinkedPartitions::ForgetPromoted(const LinkedTopics& linked) {

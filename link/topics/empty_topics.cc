@@ -30,7 +30,7 @@ CopyObstacle EmptyTopics::Refusal(const std::string& from, const std::string& to
   return {MirrorState::kFailed, absl::FailedPreconditionError(absl::StrCat(
                                     "topic ", from, " is not copied: the target has another topic ", to, ", ", why,
                                     "; leave the topic out with --exclude, use --topic-prefix, or ",
-                                    HowToCopyAgain(to, target_.metadata())))};
+                                    HowToLinkAgain(to, target_.metadata())))};
 }
 
 asio::awaitable<CopyObstacles> EmptyTopics::FindObstacles(MirroredTopics topics) {

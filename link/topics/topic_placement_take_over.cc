@@ -77,7 +77,7 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics
       obstacles_[to] = {MirrorState::kDiverged, checked};
       const std::string advice = linked_.finished().contains(to)
                                      ? "an earlier cut-over is complete, so clients may have written to it"
-                                     : "let a mirror continue it, or " + HowToCopyAgain(to, target_.metadata());
+                                     : "let a mirror continue it, or " + HowToLinkAgain(to, target_.metadata());
       TellOnce(to, absl::StrCat("topic ", to, " stays as it is, and with its brokers, because it is no copy: ",
                                 checked.message(), "; ", advice));
     }
