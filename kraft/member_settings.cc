@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/requests/api_error.h"
+#include "broker/topic_settings_table.h"
 #include "kraft/kafka_rules.h"
 
 namespace slipstream {
@@ -93,6 +94,24 @@ void DescribeBrokerSettings(const KraftMemberConfig& config, const ClusterRules&
       if (!request.include_synonyms) setting.synonyms.clear();
       if (!request.include_documentation) setting.documentation.reset();
       result.configs.push_back(std::move(setting));
+    }
+  }
+}
+
+void MarkInheritedSettings(const ClusterImage& image, DescribeConfigsResponse& response) {
+  std::set<std::string> of_this_broker;  // by the names that topics have for them
+  for (const auto& name : kTopicDefaultNames)
+    if (image.rules().of_this_broker().contains(std::string(name.of_broker))) of_this_broker.emplace(name.of_topic);
+  constexpr auto kOfTopic = static_cast<int8_t>(ConfigSource::kTopic);
+  for (DescribeConfigsResult& result : response.results) {
+    if (result.resource_type != ConfigResourceType::kTopic) continue;
+    const TopicSettings own = image.OwnSettingsOf(result.resource_name);
+    for (DescribeConfigsResourceResult& setting : result.configs) {
+      if (setting.config_source != kOfTopic || own.contains(setting.name)) continue;
+      setting.config_source =
+          static_cast<int8_t>(of_this_broker.contains(setting.name) ? kOfThisBroker : kOfAllBrokers);
+      for (DescribeConfigsSynonym& synonym : setting.synonyms)
+        if (synonym.source == kOfTopic) synonym.source = setting.config_source;
     }
   }
 }

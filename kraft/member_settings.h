@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "kraft/cluster_image.h"
 #include "kraft/cluster_rules.h"
 #include "kraft/member_config.h"
 #include "session/wire/messages/describe_configs.h"
@@ -17,6 +18,10 @@ TopicConfig FileDefaultsOfTopics(const KraftMemberConfig& config, const ClusterR
 // Fills in the results about brokers, which HandleDescribeConfigs leaves empty.
 void DescribeBrokerSettings(const KraftMemberConfig& config, const ClusterRules& rules,
                             const DescribeConfigsRequest& request, DescribeConfigsResponse& response);
+
+// Corrects the source of those settings of topics that only the brokers have. HandleDescribeConfigs gets them together
+// with a topic's own, and cannot tell them apart.
+void MarkInheritedSettings(const ClusterImage& image, DescribeConfigsResponse& response);
 
 // Returns the names of the rules that the cluster or this broker's file sets, and that this broker does not enforce.
 // Sorted.

@@ -253,6 +253,7 @@ void MemberRequests::HandleDescribeConfigs(const DescribeConfigsRequest& request
     return image_.FindTopic(topic) == nullptr ? nullptr : &settings;
   };
   slipstream::HandleDescribeConfigs(request, FileDefaultsOfTopics(config_, image_.rules()), find, response);
+  MarkInheritedSettings(image_, response);
   DescribeBrokerSettings(config_, image_.rules(), request, response);
 }
 

@@ -39,6 +39,24 @@ class MemberSettingsTest : public ::testing::Test {
   NotEnforcedNotices notices_;
 };
 
+TEST_F(MemberSettingsTest, DefaultsOfBrokersAreNotATopicsOwn) {
+  SetOfTopic("t", "retention.ms", "5");
+  SetOfBroker("", "log.retention.ms", "6");
+  SetOfBroker("", "log.retention.bytes", "7");
+  SetOfBroker("5", "message.max.bytes", "8");
+  const TopicSettings settings = image_.SettingsOf("t");
+  const DescribeConfigsRequest request{.resources = {{ConfigResourceType::kTopic, "t", std::nullopt}}};
+  DescribeConfigsResponse response;
+  HandleDescribeConfigs(
+      request, {}, [&settings](const std::string&) { return &settings; }, response);
+  MarkInheritedSettings(image_, response);
+  std::vector<std::string> sources;
+  for (const DescribeConfigsResourceResult& setting : response.results.at(0).configs)
+    if (setting.config_source != static_cast<int8_t>(ConfigSource::kDefault))
+      sources.push_back(setting.name + " " + std::to_string(setting.config_source));
+  EXPECT_THAT(sources, ElementsAre("max.message.bytes 2", "retention.bytes 3", "retention.ms 1"));
+}
+
 TEST_F(MemberSettingsTest, WhatIsEnforcedOrCannotMatterIsNotNamed) {
   SetOfTopic("t", "compression.type", "gzip");
   SetOfTopic("t", "unclean.leader.election.enable", "true");
