@@ -151,6 +151,7 @@ std::vector<AuditLine> SummarizeItems(const std::vector<AuditItem>& items) {
     AuditLine& line = by_cause[{!item.fails, item.cause, item.kind, is_flag ? flag : ""}];
     if (line.items++ == 0) line.example = item;
     line.offsets += item.offsets;
+    line.after_end += item.after_end;
   }
   std::vector<AuditLine> lines;
   lines.reserve(by_cause.size());

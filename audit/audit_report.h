@@ -71,6 +71,8 @@ struct AuditItem {
   bool fails = true;    // the promise does not hold because of it
   std::string detail;   // the offsets, the error, or the flag that excuses it
   int64_t offsets = 0;  // how many are missing, too many, or repeated by a group
+  // Of an excused partition: the offsets that the source still has after the copy's end.
+  int64_t after_end = 0;
 
   Verdict verdict() const { return VerdictOf(cause); }
   TroubleKind trouble() const;  // if it fails
@@ -81,7 +83,7 @@ struct AuditItem {
 struct AuditLine {
   AuditItem example;
   size_t items = 0;
-  int64_t offsets = 0;
+  int64_t offsets = 0, after_end = 0;
 
   // "3 partitions: the copy lacks records that the source still has, such as orders-0 (it starts at offset 100...)"
   std::string Describe() const;

@@ -185,7 +185,9 @@ Judgement JudgePartition(const TopicFacts& topic, int32_t index, Promise promise
   if (const std::optional<NotedPartition> noted = FindNoted(topic, index)) {
     const Judgement by_offsets = Worse(JudgeEnd(topic, *noted, promise), JudgeStart(topic, *noted), promise);
     Judgement worst = Worse(by_offsets, JudgeHistory(topic, *noted), promise);
-    worst.after_end = noted->source.end - std::max(noted->source.start, noted->note.position().source);
+    const CopyPair position = noted->note.position();
+    const int64_t lost = std::max<int64_t>(0, position.copy - noted->copy.end);  // the source may still have these too
+    worst.after_end = noted->source.end - std::max(noted->source.start, Offset{position.source.value - lost});
     return worst;
   }
   const absl::StatusOr<LogEnds> source = FactOf(topic.source->partitions, index);
@@ -326,6 +328,7 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
     if (excuse != facts.excused.end()) {
       item.cause = Cause::kFlag;
       item.fails = false;
+      item.after_end = std::max<int64_t>(0, judgement.after_end);
       item.detail = absl::StrCat("--excuse ", *excuse, DescribeAfterEnd(judgement.after_end));
     }
     report.items.push_back(std::move(item));
@@ -362,7 +365,8 @@ void CountExcusedWithoutNote(const TopicFacts& topic, AuditItem& item) {
     from = std::max(from, copy->second->end);
   }
   item.offsets = std::max<int64_t>(0, source->second->end - from);
-  item.detail += DescribeAfterEnd(item.offsets);
+  item.after_end = item.offsets;
+  item.detail += DescribeAfterEnd(item.after_end);
 }
 
 std::vector<LateStart> FindLateStarts(const TopicFacts& topic) {

@@ -163,9 +163,9 @@ absl::Status CutOver::Refusal(const AuditReport& report, bool counts_lag) const 
 void CutOver::TellOfExcuses(const AuditReport& report) const {
   for (const AuditLine& line : SummarizeItems(report.items)) {
     if (line.example.verdict() != Verdict::kExcused) continue;
-    const bool has_sum = line.example.kind == ItemKind::kPartition && line.items > 1 && line.offsets > 0;
-    tell_(
-        absl::StrCat("excused: ", line.Describe(), has_sum ? absl::StrCat("; ", line.offsets, " offsets in all") : ""));
+    const int64_t sum = line.after_end > 0 ? line.after_end : line.offsets;  // what the example counts
+    const bool has_sum = line.example.kind == ItemKind::kPartition && line.items > 1 && sum > 0;
+    tell_(absl::StrCat("excused: ", line.Describe(), has_sum ? absl::StrCat("; ", sum, " offsets in all") : ""));
   }
   for (const std::string& warning : report.Warnings()) tell_(warning);
 }

@@ -203,6 +203,15 @@ TEST(Judge, DeletedTopicsAloneAreNotComplete) {
   }
 }
 
+TEST(Judge, AnExcusedLostEndCountsWhatTheSourceStillHas) {
+  AuditFacts facts = WholeCopy(kComplete);
+  Parts(facts).copy.end = Offset{90};
+  facts.excused = {"partition:*"};
+  const std::vector<AuditLine> lines = SummarizeItems(Judge(facts).items);
+  ASSERT_EQ(lines.size(), 1u);
+  EXPECT_EQ(lines[0].after_end, 10);
+}
+
 TEST(Judge, EachChangeHasOneCauseAndBreaksItsPromises) {
   size_t number = 0;
   for (const auto& [cause, breaks, change] : JudgedCases()) {
