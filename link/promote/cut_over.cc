@@ -37,6 +37,13 @@ std::optional<TopicPartition> FindKeptPartition(const ClusterImage& image, Broke
   return std::nullopt;
 }
 
+std::optional<TopicPartition> FindOnlyInSyncHere(const ClusterImage& image, BrokerId self) {
+  for (const auto& [id, topic] : image.topics())
+    for (const auto& [number, partition] : topic.partitions)
+      if (partition.isr.size() == 1 && partition.isr.front() == self) return partition.partition;
+  return std::nullopt;
+}
+
 }  // namespace
 
 CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell tell)
@@ -217,6 +224,9 @@ asio::awaitable<absl::Status> CutOver::End() {
     };
     const absl::Status left = co_await WaitForAll(first_moving, "it is no copy, and still lacks its final replicas");
     if (absl::IsCancelled(left)) co_return left;
+    if (const std::optional<TopicPartition> alone = FindOnlyInSyncHere(parts_.member.image(), parts_.self))
+      co_return absl::UnavailableError(
+          absl::StrCat(alone->ToString(), " has no other in-sync replica; start its brokers"));
     if (!left.ok()) tell_(absl::StrCat(left.message(), "; check its replicas, and reassign it"));
   }
   std::optional<LinkAudit> audit;  // first, as it needs the topics
