@@ -49,7 +49,8 @@ std::vector<std::string> WarnOfGroups(const std::vector<GroupAtSource>& groups, 
     if (moving.empty()) continue;
     const auto warn = [&](const auto&... words) { lines.push_back(absl::StrCat("group ", group.id, words...)); };
     if (!group.is_copied) {
-      warn(" reads ", NameSomeTopics(moving), ", but the link does not copy its offsets: no --group selects it");
+      warn(" reads ", NameSomeTopics(moving),
+           ", but the link does not copy its offsets: no --group selects it, or it is excluded");
       continue;
     }
     if (group.runs_at_target)

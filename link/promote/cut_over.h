@@ -182,6 +182,7 @@ class CutOver {
   std::map<TopicPartition, Offset> ends_before_;  // of the chosen partitions at the source, by the target's names
   TimePoint silent_since_;
   std::set<BrokerId> told_absent_;
+  bool has_told_groups_ = false;
   bool is_paused_ = false;
   bool is_complete_ = false;  // by this call or an earlier one
 };

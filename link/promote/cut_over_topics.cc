@@ -14,15 +14,20 @@ namespace {
 
 constexpr std::chrono::milliseconds kPersistPause{200};
 
-// Leaves out groups whose offsets the source does not tell.
-asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& sync,
+// Leaves out groups whose offsets the source does not tell. After an error, `groups` has those that it did tell.
+asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& sync, bool asks_for_members,
                                                std::vector<GroupAtSource>& groups) {
   const Admin::GroupFilter is_of_consumers = [](const ListedGroup& group) { return MayBeCopied(group); };
   const GroupsWithOffsets found = co_await source.ReadGroups(is_of_consumers, std::set<std::string>());
-  SLIP_CO_RETURN_IF_ERROR(found.incomplete);
-  std::set<std::string> ids;
-  for (const FetchedOffsetsOfGroup& group : found.groups) ids.insert(group.group_id);
-  SLIP_CO_ASSIGN_OR_RETURN(const auto with_members, co_await FindGroupsWithMembers(source, std::move(ids)));
+  std::set<std::string> with_members;
+  absl::Status result = found.incomplete;
+  if (asks_for_members) {
+    std::set<std::string> ids;
+    for (const FetchedOffsetsOfGroup& group : found.groups) ids.insert(group.group_id);
+    const auto asked = co_await FindGroupsWithMembers(source, std::move(ids));
+    if (asked.ok()) with_members.insert(asked->begin(), asked->end());
+    result.Update(asked.status());
+  }
   groups.clear();
   for (const FetchedOffsetsOfGroup& fetched : found.groups) {
     if (fetched.error_code != KafkaError::kNone) continue;
@@ -34,7 +39,7 @@ asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& s
       for (const FetchedOffset& offset : topic.partitions)
         if (offset.committed_offset >= Offset{0}) group.topics.insert(topic.name);
   }
-  co_return absl::OkStatus();
+  co_return result;
 }
 
 }  // namespace
@@ -74,12 +79,13 @@ absl::Status CutOver::CheckChoice() const {
 }
 
 asio::awaitable<void> CutOver::TellOfGroups() {
+  if (!is_by_topic() && std::exchange(has_told_groups_, true)) co_return;
   std::set<std::string> chosen, staying;
   for (const auto& [copy, link] : parts_.linked.topics())
     if (copied_.Has(copy)) (fresh_.Has(copy) ? chosen : staying).insert(link.source_topic);
   std::vector<GroupAtSource> groups;
   const std::function<asio::awaitable<absl::Status>()> read = [&] {
-    return ReadSourceGroups(source_, link_.groups(), groups);
+    return ReadSourceGroups(source_, link_.groups(), /*asks_for_members=*/is_by_topic(), groups);
   };
   absl::Status result;
   if (is_by_topic())
@@ -90,7 +96,9 @@ asio::awaitable<void> CutOver::TellOfGroups() {
   if (!is_by_topic()) {  // a cluster may have thousands of groups, so they share one line
     std::vector<std::string> unselected;
     for (const GroupAtSource& group : groups)
-      if (!group.is_copied && !group.TopicsAmong(chosen).empty()) unselected.push_back(group.id);
+      if (!group.is_copied && !link_.config().groups_exclude.Matches(group.id).value_or(false) &&
+          !group.TopicsAmong(chosen).empty())
+        unselected.push_back(group.id);
     if (!unselected.empty())
       tell_(absl::StrCat("no --group selects these groups, so the link does not copy their offsets: ",
                          ListSomeNames(unselected)));
