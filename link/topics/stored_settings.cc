@@ -29,14 +29,13 @@ constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000
 constexpr std::chrono::milliseconds kCompareSettingsMin{5'000}, kCompareSettingsPerTopic{50};
 constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
 
-// Returns true if the cleaner may remove records from the copy that the source keeps.
+// Returns true if the cleaner may remove older values of keys from the copy that the source keeps.
 bool CompactsEarlier(const DescribedSettings& copy, const DescribedSettings& source) {
   if (!IsCompacted(copy)) return false;
-  return !IsCompacted(source) || std::ranges::any_of(source, [&copy](const auto& wanted) {
-    const auto has = copy.find(wanted.first);
-    return IsForCleaner(wanted.first) && wanted.second.value && has != copy.end() &&
-           DeletesMore(wanted.first, has->second.value, wanted.second.value);
-  });
+  if (!IsCompacted(source)) return true;
+  const auto has = copy.find("min.compaction.lag.ms"), wanted = source.find("min.compaction.lag.ms");
+  return has != copy.end() && wanted != source.end() && wanted->second.value &&
+         DeletesMore(wanted->first, has->second.value, wanted->second.value);
 }
 
 bool MayHaveHadRecords(const absl::StatusOr<TopicSide>& copy) {
