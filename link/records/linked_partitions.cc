@@ -78,7 +78,9 @@ void LinkedPartitions::Stop(LinkedPartition& partition, MirrorState state, absl:
     notice_({.kind = state == MirrorState::kGap ? NoticeKind::kGap : NoticeKind::kPartition,
              .severity = NoticeSeverity::kError,
              .text = absl::StrCat(partition.copy.source.ToString(), " is not mirrored any more: ", why.message(),
-                                  state == MirrorState::kGap ? "; --on-gap continue copies the later records" : ""),
+                                  state == MirrorState::kGap ? absl::StrCat("; --on-gap ", partition.copy.source.topic,
+                                                                            "=continue copies the later records")
+                                                             : ""),
              .partitions = {partition.copy.source}});
   if (!failback_ || state != MirrorState::kDiverged || !leadership_.IsCopying(partition.copy.target.topic)) return;
   const std::string& topic = partition.copy.target.topic;

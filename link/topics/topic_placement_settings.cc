@@ -112,8 +112,9 @@ asio::awaitable<absl::Status> TopicPlacement::PutSettingsBack(Admin::SettingChan
     else if (older.contains(topic))
       completed.push_back(topic);
     else if (compacted.contains(topic))
-      notice_({.text = absl::StrCat("set cleanup.policy=delete for the copy ", topic,
-                                    ", since its source is not compacted")});
+      notice_({.text = absl::StrCat(
+                   "set cleanup.policy=delete for the copy ", topic,
+                   ", since its source is not compacted; if a tool has set compact, stop it until promote")});
     else
       notice_(
           {.severity = NoticeSeverity::kWarning,

@@ -334,11 +334,11 @@ class StoredGateTest(GateTestCase):
         self.source.produce("orders", 0, range(10, 13))
         self.source.delete_records("orders", 0, 13)
         self.assertEqual(self.findings(*sides), {"partition:orders-0": "gap"})
-        self.assertRegex(self.screen(*sides), r"from offset 10\); 3 offsets\n.*the promoted copy lacks")
+        self.assertRegex(self.screen(*sides), r"from offset 10\); 3 offsets\n.*got records after the promote")
         self.assertEqual(self.findings(*sides, "--excuse", "partition:orders-0"), {})
         self.source.produce("orders", 0, range(13, 32))
         self.source.delete_records("orders", 0, 25)
-        self.assertRegex(self.screen(*sides), r"still has 7 offsets after the copy's end\); 12 offsets\n.*--on-gap continue")
+        self.assertRegex(self.screen(*sides), r"still has 7 offsets after the copy's end\); 12 offsets\n.*save any that it still has")
         self.assertRegex(self.check(EXIT_DONE, "verify", "--complete", *sides, "--excuse", "partition:*").stdout,
                          r"excused .*still has 7 offsets after the copy's end\); 12 offsets")
 

@@ -72,8 +72,8 @@ struct EndedCopy {
       return "the source has probably got records or a commit after the promote; stop its producers, and add "
              "--records to see the first difference";
     if (item.cause == Cause::kGap)
-      return "the source has got records that the promoted copy lacks, and has deleted them; stop its producers, copy "
-             "any later records with a mirror and --on-gap continue, and only then accept the loss with --excuse";
+      return "the source got records after the promote and has deleted some; stop its producers, save any that it "
+             "still has, then use --excuse";
     return "";
   }
 };
