@@ -11,7 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 option(SLIPSTREAM_TESTS "Build the unit tests and benchmarks" ${PROJECT_IS_TOP_LEVEL})
-option(SLIPSTREAM_UNITY "Compile 16 files at a time: a whole build takes a fifth of the time" ON)
+option(SLIPSTREAM_UNITY "Compile up to 40 files at a time: a whole build takes a fifth of the time" ON)
 option(SLIPSTREAM_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(SLIPSTREAM_INSTALL "cmake --install also installs Slipstream, not only the project that contains it" ${PROJECT_IS_TOP_LEVEL})
 set(SLIPSTREAM_SANITIZE "" CACHE STRING "Value for -fsanitize=, empty for none")
@@ -52,22 +52,24 @@ if(SLIPSTREAM_FUZZ)
   target_compile_options(slipstream_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# Puts the .cc files of a folder together, about 16 to a generated file: most of a file's time goes into the headers of
-# Boost.Asio and abseil. Files of one folder therefore share an anonymous namespace: a name in it stands once per folder.
-# A file's group follows from its name, so that a new file changes one group. Generated files name the sources relative to the
-# root, so that a compiler cache serves other clones too; CMake's own unity builds would not.
+# Puts the .cc files of a folder together, at most 40 to a generated file: most of a file's time goes into parsing headers and
+# instantiating their templates. Neighbours in the tree use the same ones, so each group is a run of the sorted paths. Files of
+# one folder therefore share an anonymous namespace: a name in it stands once per folder. Generated files name the sources
+# relative to the root, so that a compiler cache serves other clones too; CMake's own unity builds would not.
 function(slipstream_group_sources result name)
   set(${result} ${ARGN} PARENT_SCOPE)
   if(NOT SLIPSTREAM_UNITY)
     return()
   endif()
-  list(LENGTH ARGN count)
-  math(EXPR groups "(${count} + 15) / 16")
-  foreach(source ${ARGN})
+  set(sources ${ARGN})
+  list(SORT sources)
+  list(LENGTH sources count)
+  math(EXPR groups "(${count} + 39) / 40")
+  set(index 0)
+  foreach(source ${sources})
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    string(MD5 hash ${source})
-    string(SUBSTRING ${hash} 0 6 digits)
-    math(EXPR group "0x${digits} % ${groups}")
+    math(EXPR group "${index} * ${groups} / ${count}")
+    math(EXPR index "${index} + 1")
     string(APPEND content_${group} "#include \"${source}\"\n")
   endforeach()
   set(files)
