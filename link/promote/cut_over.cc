@@ -144,9 +144,13 @@ asio::awaitable<absl::Status> CutOver::Pause() {
   };
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(has_stopped, "the link still copies"));
   // Once the cut-over has begun, nothing is copied again that a power cut takes from these logs.
+  co_return co_await SyncLogs(/*must_succeed=*/!order_.without_source);
+}
+
+asio::awaitable<absl::Status> CutOver::SyncLogs(bool must_succeed) {
   const std::function<absl::Status()> sync = [this] { return SyncLinkLogDirs(parts_.logs); };
   const absl::Status synced = co_await parts_.queue.DoBlocking(sync);
-  if (synced.ok() || !order_.without_source) co_return synced;
+  if (synced.ok() || must_succeed) co_return synced;
   tell_(absl::StrCat("the link's logs may not survive a power cut before promote ends: ", synced.message()));
   co_return absl::OkStatus();
 }
@@ -194,6 +198,8 @@ absl::Status CutOver::Begin() {
 }
 
 asio::awaitable<absl::Status> CutOver::GiveAway() {
+  // While a partition's followers are down, only these logs have the markers of the aborted transactions.
+  SLIP_CO_RETURN_IF_ERROR(co_await SyncLogs(/*must_succeed=*/false));
   tell_("the link's records are replicated: the target's own brokers have them too");
   link_.GiveCopiesAway(chosen_);
   SLIP_CO_RETURN_IF_ERROR(

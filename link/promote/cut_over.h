@@ -55,6 +55,7 @@ class CutOver {
   absl::Status GiveUp(const absl::Status& why);  // takes back what it can, and says how things stand
   asio::awaitable<absl::Status> Prove();
   asio::awaitable<absl::Status> Pause();
+  asio::awaitable<absl::Status> SyncLogs(bool must_succeed);  // otherwise a failure is only reported
   void EndPause();
   asio::awaitable<absl::Status> RefreshSource();
   asio::awaitable<absl::Status> CheckAgain();
