@@ -20,17 +20,23 @@ std::string DescribeAge(std::chrono::seconds age) {
   return absl::StrCat(age / std::chrono::hours(1), " hours");
 }
 
-// Returns the source's partitions that the target lacks in topics of `promote --topic`. The audit skips these topics.
-std::vector<std::string> ListAddedSincePromote(const LinkParts& parts, const Link& link) {
+// Returns the source's partitions that the target's topics lack, by the metadata that the link has. The audit skips the
+// topics of `promote --topic`, and sees no partitions while the target does not respond.
+std::vector<std::string> ListUncreatedPartitions(const LinkParts& parts, const Link& link) {
   std::vector<std::string> names;
-  for (const auto& [copy, promoted] : parts.linked.promoted()) {
-    const std::string& name = promoted.link.source_topic;
-    const TopicMetadata* const at_source = FindSourceOfPromoted(promoted, link.source_metadata(), link.config());
+  const auto add = [&](const std::string& name, const TopicMetadata* at_source, const std::string& copy) {
     const ClusterTopic* const at_target = parts.member.image().FindTopic(copy);
-    if (at_source == nullptr || at_target == nullptr) continue;
+    if (at_source == nullptr || at_target == nullptr) return;
     for (const auto& [number, leader] : at_source->partitions)
       if (!at_target->partitions.contains(number)) names.push_back(TopicPartition{name, number}.ToString());
-  }
+  };
+  const ClusterMetadata& source = link.source_metadata();
+  for (const auto& [copy, promoted] : parts.linked.promoted())
+    add(promoted.link.source_topic, FindSourceOfPromoted(promoted, source, link.config()), copy);
+  for (const auto& [copy, linked] : parts.linked.topics())
+    if (const auto found = source.topics.find(linked.source_topic);
+        found != source.topics.end() && !parts.linked.IsPromoted(copy))
+      add(linked.source_topic, &found->second, copy);
   return names;
 }
 
@@ -42,6 +48,8 @@ std::vector<std::string> NameUncreated(const AuditReport& report, std::vector<st
     if (item.cause == Cause::kTopicMissing) names.push_back(absl::StrCat("topic ", item.name));
     if (item.cause == Cause::kPartitionMissing) names.push_back(TopicPartition{item.name, item.partition}.ToString());
   }
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
   for (auto next = names.begin(); next != names.end();) {
     const bool is_last = lines.size() + 1 == kLinesMax || std::cmp_less_equal(names.end() - next, kNamesInLine);
     const auto first = std::exchange(next, is_last ? names.end() : next + kNamesInLine);
@@ -153,7 +161,7 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
   TellOfFindings(report, "promoted as it is: ");
   TellOfEarlierTroubles();
-  for (const std::string& line : NameUncreated(report, ListAddedSincePromote(parts_, link_))) tell_(line);
+  for (const std::string& line : NameUncreated(report, ListUncreatedPartitions(parts_, link_))) tell_(line);
   if (const std::optional<std::string> unwritable = DescribeUnwritable())
     tell_(absl::StrCat(*unwritable, "; start that broker if producers with acks=all have to wait"));
   co_return absl::OkStatus();
