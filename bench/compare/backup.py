@@ -17,7 +17,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 
-from comparison import ROOT, add_beside_argument, build_program, in_turns, note, report
+from comparison import ROOT, add_beside_argument, add_brief_argument, build_program, in_turns, note, report
 from follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_rounds, medians_of
 from harness import program
 from kafka_cluster import KafkaCluster
@@ -59,9 +59,10 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders, server:
         TO_DIRECTORY: functools.partial(contenders.run, [*backup, contenders.copy]),
         f"{TO_BUCKET}, encrypted": functools.partial(run_on_empty_bucket, *backup, LOCATION, *key),
         "slipstream restore, encrypted": functools.partial(contenders.run, [*restore, *key], contenders.check_copy),
-        f"{TO_DIRECTORY}, encrypted": functools.partial(contenders.run, [*backup, contenders.copy, *key]),
-        "slipstream follow": functools.partial(contenders.slipstream, program(), []),
     }
+    if not options.brief:
+        listed[f"{TO_DIRECTORY}, encrypted"] = functools.partial(contenders.run, [*backup, contenders.copy, *key])
+        listed["slipstream follow"] = functools.partial(contenders.slipstream, program(), [])
     for other in options.other:
         name, _, command = other.partition("=")
         listed[name] = functools.partial(run_other, command)
@@ -102,6 +103,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--other", action="append", default=[], metavar="NAME=COMMAND",
                         help="another program that backs {topic} of {broker} up into {bucket} at {endpoint}; the keys are in its environment")
     add_beside_argument(parser)
+    add_brief_argument(parser)
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes; takes three times --gb (default: %(default)s)")
 
 

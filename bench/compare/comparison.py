@@ -12,7 +12,6 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from types import ModuleType
 from typing import NamedTuple
 
@@ -21,6 +20,7 @@ from program_runs import program
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TICKS = os.sysconf("SC_CLK_TCK")
 THIS, OTHER = "this program", "the other program"
+IS_TRIAL = "COMPARE_TRIAL" in os.environ  # set by `page --trial`: the figures do not count, so JVMs need no warm-up
 
 
 def module_of(kind: str) -> ModuleType:
@@ -110,6 +110,10 @@ def add_beside_argument(parser: argparse.ArgumentParser) -> None:
                         help="measure another slipstream program in turns with this one, not Kafka; the table has medians")
 
 
+def add_brief_argument(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--brief", action="store_true", help="measure only what docs/develop/performance.md shows")
+
+
 def in_turns(other: pathlib.Path, rounds: int) -> Iterator[str]:
     """Yields THIS and OTHER in turns, and makes each the program that program() returns meanwhile. Who goes first changes with each
     round, so that a machine or JVM that gets faster with time favours neither."""
@@ -142,20 +146,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     return "\n".join([line(head), rule, *map(line, rows)])
 
 
-@dataclass(frozen=True)
-class Report:
-    what: str  # the data, the rounds and the system
-    head: Sequence[str]
-    rows: Sequence[Sequence[str]]
-
-
-reports: list[Report] = []  # of this process
-
-
 def report(what: str, head: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
     """Prints what was measured on which system, and the table."""
     system = os.uname()
-    reports.append(Report(f"{what}, {system.sysname} {system.release.split('-')[0]}", head, rows))
-    if len(reports) > 1:
-        print()
-    print(f"{reports[-1].what}\n\n{table(head, rows)}", flush=True)
+    print(f"{what}, {system.sysname} {system.release.split('-')[0]}\n\n{table(head, rows)}\n", flush=True)

@@ -17,6 +17,7 @@ MirrorMaker 2 gets large buffers and batches too, and five requests in flight in
 
 A rate is the bytes that a program exchanges with the far broker, after a warm-up that begins with its first records. The line has no limit
 on its rate, so programs that together leave the cores idle enough run at the same time. "machine busy" shows the load of all cores meanwhile.
+To compare programs, use --alone or --brief: then each has the machine to itself.
 """
 
 import argparse
@@ -30,7 +31,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from brokers import Broker, KafkaSetup, Topic, kafka_brokers, use_kafka_version
-from comparison import build_program, machine_cpu, note
+from comparison import OTHER, add_brief_argument, build_program, machine_cpu, note
 from copies import FRANZ_GO, MB, add_common_arguments, franz_go, measure, programs
 from delay_line import DelayLine, delay_line, far_address, small_buffers_environment, what_is_missing
 from far_copiers import KERNEL_TUNED, Contender, Route, contender
@@ -50,6 +51,9 @@ TUNED_PRODUCER = {"send.buffer.bytes": 4 << 20, "batch.size": 900_000, "buffer.m
 BATCH_BYTES = 100_000
 READERS = ("follow", "mirror", "backup")
 CASES = ("source", "target", "busy", "tuned-source", "verify", "memory", "link")  # links come last: the cluster keeps their registrations
+BRIEF_CASES = ("source", "target", "busy", "link")
+LINK = "slipstream mirror --mode link"
+BRIEF_PROGRAMS = ("slipstream follow", "slipstream mirror", LINK, FRANZ_GO, MIRROR_MAKER)
 
 Turns = list[list[Contender]]  # the contenders of one turn run at the same time
 
@@ -80,7 +84,7 @@ def busy_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
 
 
 def link_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
-    return [[contender("slipstream mirror --mode link", route.link, slipstreams[""])]]
+    return [[contender(LINK, route.link, slipstreams[""])]]
 
 
 def limits(route: Route, tuned: bool) -> list[Contender]:
@@ -132,9 +136,9 @@ class Regions:
         if case.has_peers and not self._options.no_peers:
             turns[-1] += [contender(FRANZ_GO, route.franz_go), Contender(MIRROR_MAKER, lambda: route.mirror_maker(self._mirror_maker))]
             turns[-1 if case.far_source else 0] += limits(route, case.tuned)  # where the cores have time left
-        turns = [chosen for turn in turns if (chosen := [each for each in turn if self._options.who in each.name])]
+        turns = [chosen for turn in turns if (chosen := [each for each in turn if self._is_chosen(each.name)])]
         has_mirror_maker = any(each.name == MIRROR_MAKER for turn in turns for each in turn)
-        if self._options.alone:
+        if self._options.alone or self._options.brief:
             turns = [[each] for turn in turns for each in turn]
         for number in range(self._options.rounds):
             if has_mirror_maker:
@@ -145,6 +149,9 @@ class Regions:
             self._line.set_round_trip(host, 0)
         if has_mirror_maker:
             self._mirror_maker.finish()
+
+    def _is_chosen(self, name: str) -> bool:
+        return self._options.who in name and (not self._options.brief or name.removesuffix(f", {OTHER}") in BRIEF_PROGRAMS)
 
     def _route(self, case: RateCase) -> Route:
         far, near = self.brokers[::-1] if case.tuned else self.brokers
@@ -166,6 +173,7 @@ class Regions:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     add_common_arguments(parser, CASES)
+    add_brief_argument(parser)
     parser.add_argument("--who", default="", metavar="TEXT", help="measure only the rates of programs whose name has this text")
     parser.add_argument("--alone", action="store_true", help="run one program at a time; takes three times as long")
     parser.add_argument("--round-trip", type=float, default=80, metavar="MS", help="to the far broker (default: %(default)s)")
@@ -183,12 +191,13 @@ def main(options: argparse.Namespace) -> None:
     if not options.no_peers:
         franz_go()
         mirror_maker_classpath()
+    chosen = options.only or (BRIEF_CASES if options.brief else [case for case in CASES if case != "tuned-source"])
     verify, memory = verify_figures(), memory_figures()
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir)))
         line = stack.enter_context(delay_line(directory))
         regions = Regions(options, directory, line, stack)
-        for case in (case for case in CASES if (case in options.only if options.only else case != "tuned-source")):
+        for case in (case for case in CASES if case in chosen):
             if case == "verify":
                 measure_verify(options, directory, line, DEFAULT_HOST, regions.brokers[0], verify)
             elif case == "memory":

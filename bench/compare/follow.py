@@ -5,9 +5,13 @@ other; the table has the median of each, and the range of its MB/s. The limit is
 CRCs and writes, with one connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
 user and system time per GB copied, of the follower, the leader and the whole machine. A round before the first warms the JVMs up. Each copy
 of Slipstream's is compared with the leader's files. From 15 rounds on, Kafka's followers and fio take part in every fifth.
+
+`follow`, the loop and fio end when their data is on the disk. Kafka's follower ends when it is in the page cache, so on a disk it has a
+second row, "synced": the same copies, each with the time of a `sync` right after it.
 """
 
 import argparse
+import concurrent.futures
 import functools
 import hashlib
 import os
@@ -21,7 +25,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from comparison import OTHER, ROOT, build, build_program, machine_cpu, memory_mib, note, process_cpu, report, run_measured, settle
+from comparison import OTHER, ROOT, add_brief_argument, build, build_program, machine_cpu, memory_mib, note, process_cpu, report, run_measured, settle
 from harness import program
 from kafka_cluster import KafkaCluster, wait_until
 from log_files import directory_bytes
@@ -33,7 +37,7 @@ RECORD_BYTES = {"100KB": 10_000, "record": 1_000}
 BATCHES = {"100KB": {"batch.size": "102400", "linger.ms": "100"}, "record": {"batch.size": "0"}}
 GB = 1e9
 RESPONSE_BYTES = 4 << 20  # of the bare loop, and of fio's writes
-LOOP = "bare loop"
+LOOP, KAFKA = "bare loop", "Kafka's follower"
 # A default is wrong if one of these is clearly faster.
 OTHER_SETTINGS = (
     "num.replica.fetchers=1",
@@ -60,6 +64,7 @@ class Figures(NamedTuple):
     machine_cpu_per_gb: float
     seconds: float
     rss_mib: float
+    sync_seconds: float = 0  # after `seconds`, until the copy is on the disk
 
 
 def log_digest(partition_dir: pathlib.Path) -> bytes:
@@ -69,6 +74,11 @@ def log_digest(partition_dir: pathlib.Path) -> bytes:
             while chunk := log.read(1 << 20):
                 digest.update(chunk)
     return digest.digest()
+
+
+def log_digests(data_dir: pathlib.Path) -> list[bytes]:
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        return list(pool.map(log_digest, (data_dir / f"{TOPIC}-{partition}" for partition in range(PARTITIONS))))
 
 
 def topic_bytes(data_dir: pathlib.Path) -> int:
@@ -81,7 +91,7 @@ class Contenders:
     def __init__(self, cluster: KafkaCluster, directory: pathlib.Path) -> None:
         self.cluster, self.directory, self.copy = cluster, directory, directory / "copy"
         self.total = topic_bytes(cluster.data_dir(1))
-        self.digests = [log_digest(cluster.data_dir(1) / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]
+        self.digests = log_digests(cluster.data_dir(1))
 
     def measure(self, work: Callable[[], tuple[float, int]]) -> Figures:
         """`work` returns its CPU-seconds and its peak RSS in MiB."""
@@ -109,6 +119,9 @@ class Contenders:
             return process_cpu(pid) - own, peak_rss_mib(pid)
 
         figures = self.measure(work)
+        began = time.monotonic()
+        os.sync()
+        figures = figures._replace(sync_seconds=time.monotonic() - began)
         driver.wait_for_full_isr(TOPIC)
         driver.reassign(TOPIC, [[1]] * PARTITIONS)
         wait_until(lambda: topic_bytes(data) == 0, "the replica's removal", 120)
@@ -134,13 +147,13 @@ class Contenders:
 
     def check_copy(self) -> None:
         """A fast wrong copy is no result."""
-        if self.digests != [log_digest(self.copy / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]:
+        if self.digests != log_digests(self.copy):
             raise SystemExit("scripts/compare follow: the copy differs from the leader's files")
 
     def loop(self, connections: int, mode: str) -> Figures:
         return self.run(
             [
-                ROOT / "build" / "release" / "bare_copy",
+                os.environ.get("COMPARE_BARE_COPY", ROOT / "build" / "release" / "bare_copy"),
                 self.cluster.port + 1,
                 TOPIC,
                 PARTITIONS,
@@ -170,12 +183,13 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders) -> dict
         listed[setting] = functools.partial(contenders.slipstream, program(), [*options.property, setting])
     for fetchers in options.fetchers or (1, 2):
         follower = contenders.cluster.add_broker(f"num.replica.fetchers={fetchers}")
-        listed[f"Kafka's follower, {fetchers} fetcher{'s' * (fetchers > 1)}"] = functools.partial(contenders.kafka, follower)
+        listed[f"{KAFKA}, {fetchers} fetcher{'s' * (fetchers > 1)}"] = functools.partial(contenders.kafka, follower)
     # On a disk, what a buffered loop leaves in the page cache is not written yet.
     mode = "buffered" if is_in_memory(contenders.directory) else "direct"
-    for connections, name in ((1, "one connection"), (2, "two connections")):
-        listed[f"{LOOP}, {name}"] = functools.partial(contenders.loop, connections, mode)
-    if mode == "direct":
+    for connections, name, faster_mode in ((1, "one connection", "direct"), (2, "two connections", "buffered")):
+        if mode == faster_mode or not options.brief:
+            listed[f"{LOOP}, {name}"] = functools.partial(contenders.loop, connections, mode)
+    if mode == "direct" and not options.brief:
         listed["fio, only writes"] = contenders.fio
     return listed
 
@@ -225,6 +239,15 @@ def table_rows(measured: dict[str, list[Figures]]) -> list[list[str]]:
     ]
 
 
+def synced_row(name: str, runs: Sequence[Figures]) -> list[str]:
+    """Has only rates and seconds: the kernel does the work of a sync, and its CPU time is not measured."""
+    seconds = [run.seconds + run.sync_seconds for run in runs]
+    rates = [run.mb_per_second * run.seconds / total for run, total in zip(runs, seconds)]
+    cells = {"follower": f"{name}, synced", "MB/s": f"{statistics.median(rates):.0f}", "range": f"{min(rates):.0f}-{max(rates):.0f}",
+             "seconds": f"{statistics.median(seconds):.1f}"}
+    return [cells.get(column, "-") for column in HEAD]
+
+
 def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
     properties = ["log.segment.delete.delay.ms=500", "file.delete.delay.ms=500"]
     cluster = KafkaCluster(directory / "kafka", 1, properties)
@@ -233,8 +256,10 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
         fill_topic(cluster, options.gb, options.batches)
         listed = list_contenders(options, Contenders(cluster, directory))
-        rare = [name for name in listed if options.rounds >= 15 and name.startswith(("Kafka", "fio"))]
-        return table_rows(measure_rounds(listed, options.rounds, shuffled=True, rare=rare))
+        rare = [name for name in listed if options.rounds >= 15 and name.startswith((KAFKA, "fio"))]
+        measured = measure_rounds(listed, options.rounds, shuffled=True, rare=rare)
+        synced = [] if is_in_memory(directory) else [synced_row(name, runs) for name, runs in measured.items() if name.startswith(KAFKA)]
+        return table_rows(measured) + synced
     finally:
         cluster.close()
 
@@ -243,6 +268,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--gb", type=float, default=6, help="how much data, in 10^9 bytes (default: 6)")
     parser.add_argument("--batches", choices=sorted(BATCHES), default="100KB", help="how the records were written (default: %(default)s)")
     parser.add_argument("--rounds", type=int, default=5, help="catch-ups of each (default: 5)")
+    add_brief_argument(parser)
     parser.add_argument("--settings", action="store_true", help="measure slipstream follow with ten other settings too")
     parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program to measure in turn with this one")
     parser.add_argument("--fetchers", type=int, action="append",
@@ -253,7 +279,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def main(options: argparse.Namespace) -> None:
     build_program("build", "test", "compare")
-    build("bare_copy")
+    if "COMPARE_BARE_COPY" not in os.environ:
+        build("bare_copy")
     with tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as directory:
         rows = compare(options, pathlib.Path(directory))
     batches = "of 100 KB" if options.batches == "100KB" else "of one record"

@@ -77,9 +77,6 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         driver.create_topic(BUSY, [[1]], message_timestamp_type="LogAppendTime")
         note("warming the leader up")
         slipstream_phase(cluster, directory, 0, options)
-        if not options.beside:
-            note("slipstream, the busy one alone")
-            keep(rows, slipstream_phase(cluster, directory, 0, options))
         note(f"making {options.idle} idle partitions")
         driver.create_topic(IDLE, [[1]] * options.idle)
         driver.wait_for_leaders(IDLE, [1] * options.idle)
@@ -88,6 +85,8 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
                 keep(rows, slipstream_phase(cluster, directory, options.idle, options, name, is_first=not rows))
             return median_rows(rows)
         keep(rows, slipstream_phase(cluster, directory, options.idle, options, is_first=True))
+        note("slipstream, the busy one alone")  # only now is the leader warm, and has the idle partitions, as for Kafka's follower
+        keep(rows, slipstream_phase(cluster, directory, 0, options))
         follower = cluster.add_broker()
         driver.reassign(BUSY, [[1, follower]])
         driver.wait_for_full_isr(BUSY)

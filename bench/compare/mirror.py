@@ -4,6 +4,7 @@
 are. Two Kafka 4.4 clusters. One topic has batches of 100 KB, the other batches of one record of 1 KB. Each mirror
 copies them into topics of its own, in turns with the others. The table shows the medians of the rate from the first byte at the target, or in
 a link's log, to the last byte at the target, and of the mirror's CPU time per GB over its whole life.
+A mirror joins the batches of both topics. --unjoined-gb adds one whose batches it passes on unopened, for it and franz-go only.
 MirrorMaker 2 would take as long as all the others together, so it runs in one warm JVM, and is measured for 3 seconds of each round.
 
 With --beside, only the mirrors and links of the two programs run.
@@ -26,7 +27,7 @@ from typing import NamedTuple
 
 import copies
 from brokers import LOCAL, Broker, Topic, use_kafka_version
-from comparison import add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
+from comparison import IS_TRIAL, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
 from follow import GB, PARTITIONS, peak_rss_mib
 from harness import program, write_config
 from kafka_cluster import KafkaCluster, wait_until
@@ -34,11 +35,12 @@ from log_files import directory_bytes
 from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
 
 HEAD = ["mirror", "batches", "MB/s", "CPU-s/GB", "target broker CPU-s/GB", "peak RSS MiB"]
-TOPICS = {"large": "100 KB", "single": "one record"}
+TOPICS = {"large": "100 KB", "single": "one record", "unjoined": "100 records"}
 MIRROR_MAKER_WARM_UP_SECONDS, MIRROR_MAKER_SECONDS = 0.5, 3
 REPLICATION = "Kafka's replication in one cluster"
 QUICK_DELETION = ("log.segment.delete.delay.ms=200", "file.delete.delay.ms=200")
-WARM_UP_ROUNDS = 8  # after six, the target's JVM still spent a fifth of its time compiling
+MIRROR, LINK = "slipstream mirror", "slipstream mirror --mode link"
+WARM_UP_ROUNDS = 0 if IS_TRIAL else 8  # after six, the target's JVM still spent a fifth of its time compiling
 
 
 class Figures(NamedTuple):
@@ -46,6 +48,9 @@ class Figures(NamedTuple):
     cpu_per_gb: float
     broker_cpu_per_gb: float
     rss_mib: float
+
+
+Contenders = dict[str, Callable[[], Figures]]
 
 
 class Clusters:
@@ -69,7 +74,7 @@ class Clusters:
             note(f"writing {size:g} GB in batches of {TOPICS[topic]}")
             driver.create_topic(topic, [[1]] * PARTITIONS)
             record = 10_000 if topic == "large" else 1_000
-            batch = {"batch.size": "102400", "linger.ms": "100"} if topic == "large" else {"batch.size": "0"}
+            batch = {"batch.size": "0"} if topic == "single" else {"batch.size": "102400", "linger.ms": "100"}
             driver.produce(topic, int(size * GB / record), size=record, text=False,
                            properties={"acks": "1", "buffer.memory": str(128 << 20), **batch})
 
@@ -106,8 +111,8 @@ def start_link(clusters: Clusters, topic: str) -> subprocess.Popen[bytes]:
 
 MIRRORS: dict[str, tuple[Callable[[Clusters, str], subprocess.Popen[bytes]], str]] = {
     copies.FRANZ_GO: (start_plain_client, "plain."),
-    "slipstream mirror": (start_slipstream, "slipstream."),
-    "slipstream mirror --mode link": (start_link, "link."),
+    MIRROR: (start_slipstream, "slipstream."),
+    LINK: (start_link, "link."),
 }
 
 
@@ -170,10 +175,11 @@ def measure_replica(clusters: Clusters, topic: str) -> Figures:
 
 
 @contextlib.contextmanager
-def mirror_maker_runs(clusters: Clusters, topic: str) -> Iterator[Callable[[], Figures]]:
+def mirror_maker_runs(clusters: Clusters, topic: str, mirror_maker: WarmMirrorMaker) -> Iterator[Callable[[], Figures]]:
     """Yields a function that measures one more turn of a warm MirrorMaker 2."""
     def measure_turn() -> Figures:
         mirror_maker.prepare(flow)
+        settle(1.5 * flow.topic.size)
         with mirror_maker.turn() as copy:
             copied, broker = copy.progress(), process_cpu(target.pid)
             [rate] = copies.measure([copy], MIRROR_MAKER_WARM_UP_SECONDS, MIRROR_MAKER_SECONDS)
@@ -184,27 +190,42 @@ def mirror_maker_runs(clusters: Clusters, topic: str) -> Iterator[Callable[[], F
         source, target = (stack.enter_context(contextlib.closing(Broker(LOCAL, cluster.port + 1, cluster.data_dir(1), cluster.pid(1))))
                           for cluster in (clusters.source, clusters.target))
         flow = Flow(source, target, Topic(topic, PARTITIONS, clusters.source_bytes(topic), clusters.records(topic)))
-        mirror_maker = stack.enter_context(contextlib.closing(WarmMirrorMaker(clusters.directory)))
         yield measure_turn
         mirror_maker.finish()
 
 
-def compare(clusters: Clusters, topic: str, names: list[str], rounds: int, warm_up_rounds: int) -> dict[str, Figures]:
-    """Returns the medians of each mirror, and of Kafka's replication."""
+def list_contenders(clusters: Clusters, topic: str, names: list[str]) -> Contenders:
+    """Returns all but MirrorMaker 2, which has a warm-up of its own."""
+    listed: Contenders = {name: functools.partial(measure, clusters, name, topic) for name in names if name in MIRRORS}
+    if topic == "unjoined":
+        return {name: copy for name, copy in listed.items() if name != LINK}
+    return listed | {REPLICATION: functools.partial(measure_replica, clusters, topic)}
+
+
+def measure_round(contenders: Contenders, number: int, when: str) -> dict[str, Figures]:
+    """Each round has another order."""
+    measured = {}
+    for name in random.Random(number).sample(list(contenders), len(contenders)):
+        measured[name] = figures = contenders[name]()
+        note(f"{when}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
+    return measured
+
+
+def compare(clusters: Clusters, topics: list[str], names: list[str], rounds: int) -> dict[str, dict[str, Figures]]:
+    """Returns the medians of each mirror and of Kafka's replication, by topic. The brokers first warm up with all topics in turn."""
+    medians = {}
     with contextlib.ExitStack() as stack:
-        contenders = {name: stack.enter_context(mirror_maker_runs(clusters, topic)) if name == MIRROR_MAKER
-                      else functools.partial(measure, clusters, name, topic) for name in names}
-        contenders[REPLICATION] = functools.partial(measure_replica, clusters, topic)
-        measured: dict[str, list[Figures]] = {name: [] for name in contenders}
-        for number in range(1 - warm_up_rounds, rounds + 1):
-            for name, copy in random.Random(number).sample(list(contenders.items()), len(contenders)):
-                if name == MIRROR_MAKER and number < 1:  # it has a warm-up of its own
-                    continue
-                figures = copy()
-                when = f"round {number}" if number > 0 else "warming up"
-                note(f"{when}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
-                measured[name] += [figures] if number > 0 else []
-    return medians_of(measured)
+        mirror_maker = stack.enter_context(contextlib.closing(WarmMirrorMaker(clusters.directory))) if MIRROR_MAKER in names else None
+        for number, topic in zip(range(WARM_UP_ROUNDS), itertools.cycle(topics)):
+            measure_round(list_contenders(clusters, topic, names), number, f"warming up with {TOPICS[topic]}")
+        for topic in topics:
+            with contextlib.ExitStack() as flow:
+                contenders = list_contenders(clusters, topic, names)
+                if mirror_maker and topic != "unjoined":
+                    contenders[MIRROR_MAKER] = flow.enter_context(mirror_maker_runs(clusters, topic, mirror_maker))
+                measured = [measure_round(contenders, number, f"{TOPICS[topic]}, round {number}") for number in range(1, rounds + 1)]
+            medians[topic] = medians_of({name: [each[name] for each in measured] for name in contenders})
+    return medians
 
 
 def compare_programs(clusters: Clusters, topic: str, names: list[str], rounds: int, other: pathlib.Path) -> dict[str, Figures]:
@@ -225,6 +246,7 @@ def medians_of(measured: dict[str, list[Figures]]) -> dict[str, Figures]:
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--gb", type=float, default=6, help="data in 100 KB batches, in 10^9 bytes; 0: none (default: 6)")
     parser.add_argument("--single-gb", type=float, default=1, help="data in batches of one record; 0: none (default: 1)")
+    parser.add_argument("--unjoined-gb", type=float, default=0, help="data in batches of 100 records of 1 KB (default: none)")
     parser.add_argument("--rounds", type=int, default=5, help="copies by each (default: %(default)s)")
     parser.add_argument("--only", help="measure only mirrors whose name has this text")
     add_beside_argument(parser)
@@ -241,15 +263,15 @@ def main(options: argparse.Namespace) -> None:
         clusters = Clusters(pathlib.Path(directory), pathlib.Path(link_dir), source_brokers=1 if options.beside else 2)
         try:
             clusters.start()
-            gigabytes = {topic: size for topic, size in {"large": options.gb, "single": options.single_gb}.items() if size > 0}
+            gigabytes = {topic: size for topic, size in zip(TOPICS, (options.gb, options.single_gb, options.unjoined_gb)) if size > 0}
             clusters.write(gigabytes)
             chosen = [name for name in (MIRROR_MAKER, *MIRRORS) if not options.only or options.only in name]
-            for topic in gigabytes:
-                if options.beside:
-                    ours = [name for name in chosen if name.startswith("slipstream")]
-                    medians = compare_programs(clusters, topic, ours, options.rounds, options.beside)
-                else:
-                    medians = compare(clusters, topic, chosen, options.rounds, 0 if rows else WARM_UP_ROUNDS)
+            if options.beside:
+                ours = [name for name in chosen if name in (MIRROR, LINK)]
+                topics = {topic: compare_programs(clusters, topic, ours, options.rounds, options.beside) for topic in gigabytes}
+            else:
+                topics = compare(clusters, list(gigabytes), chosen, options.rounds)
+            for topic, medians in topics.items():
                 for name, median in medians.items():
                     cpu, rss = ("-", "-") if name == REPLICATION else (f"{median.cpu_per_gb:.2f}", f"{median.rss_mib:.0f}")
                     keep(rows, [name, TOPICS[topic], f"{median.mb_per_second:.0f}", cpu, f"{median.broker_cpu_per_gb:.2f}", rss])

@@ -1,80 +1,190 @@
-"""Runs the comparisons that docs/develop/performance.md shows, and writes their tables there.
+"""Measures the tables of docs/develop/performance.md, and writes them there. Needs root, and a machine on which nothing else runs.
 
-Run it while nothing else runs. All of them take about 100 minutes. Name some to measure only those; the others stay as they are.
+It first builds the program with the compiler flags of a release, in build/compare/program. The page names the last commit that changed
+the program's sources, so it refuses uncommitted changes to them. Docs, tests, scripts and benchmarks may have some.
+If the page then has tables of another commit, other flags or another machine, each of them says so.
+
+Each run is a command of scripts/compare. Its whole output stays in build/compare/results. If one fails, the others still run, and the
+exit code is 1. Without the build, all take about 45 minutes on two cores.
 """
 
 import argparse
+import os
 import pathlib
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass
+import subprocess
+import sys
+import time
+from collections.abc import Mapping
 
-from comparison import ROOT, Report, module_of, reports, table
+from comparison import ROOT, note, table
+from page_sections import RUNS, SECTIONS, Results
+from page_text import read_section, with_section
 
 PAGE = ROOT / "docs" / "develop" / "performance.md"
+WORK = ROOT / "build" / "compare"
+RELEASE_FLAGS = "-O2 -DNDEBUG"  # as in scripts/release
+PROGRAM_SOURCES = (".", *(f":!{path}" for path in ("*.md", ".ci", ".github", "bench", "docs", "packaging", "scripts", "tests")))
+RUN_SECONDS_MAX, END_SECONDS_MAX = 1200, 120
 
 
-@dataclass(frozen=True)
-class Section:
-    """The text between <!-- NAME --> and <!-- end of NAME --> on the page."""
-    command: str  # after scripts/compare
-    takes_beside: bool = False  # the other program adds rows, and the peers stay
+class RunFailed(Exception):
+    pass
 
 
-CODEC_CASES = ("gzip-kafka", "zstd-kafka", "snappy-kafka", "lz4-kafka")
-SECTIONS = {
-    "catch-up": Section("follow --gb 2 --rounds 15"),
-    "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings"),
-    "catch-up-small": Section("follow --gb 2.5 --batches record --dir /dev/shm"),
-    "idle": Section("idle"),
-    "acks": Section("acks"),
-    "start": Section("start"),
-    "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm"),
-    "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm"),
-    "far": Section("far", takes_beside=True),
-    "audit": Section("audit"),
-    "large": Section("large", takes_beside=True),
-    "codecs": Section("codecs " + " ".join(f"--only {case}" for case in CODEC_CASES), takes_beside=True),
-    "tls": Section("tls --only sasl-ssl", takes_beside=True),
-    "long-backups": Section("restore --only ranges --only week", takes_beside=True),
-    "growth": Section("growth"),
-}
+def git(*words: str) -> str:
+    done = subprocess.run(["git", "-C", ROOT, *words], capture_output=True, text=True)
+    if done.returncode:
+        raise SystemExit(f"scripts/compare page: git {words[0]} failed: {done.stderr.strip()}")
+    return done.stdout.rstrip()
 
 
-def written(section: Section, report: Report) -> str:
-    return f"`scripts/compare {section.command}`: {report.what}.\n\n{table(report.head, report.rows)}"
+def program_commit(revision: str) -> str:
+    """Returns the last commit up to `revision` that changed the program."""
+    return git("log", "-1", "--format=%h", "--abbrev=8", revision, "--", *PROGRAM_SOURCES)
 
 
-def replace_section(page: str, name: str, text: str) -> str:
-    """Returns the page with another text in one section. Raises if it has no such section."""
-    begin, end = f"<!-- {name} -->\n", f"<!-- end of {name} -->"
-    found = re.search(re.escape(begin) + ".*?" + re.escape(end), page, re.DOTALL)
-    if not found:
-        raise SystemExit(f"{PAGE} has no section {begin.strip()} ... {end.strip()}")
-    return page[:found.start()] + begin + text + "\n" + end + page[found.end():]
+def clean_commit() -> str:
+    if changes := git("status", "--porcelain", "--untracked-files=normal", "--", *PROGRAM_SOURCES):
+        raise SystemExit(f"scripts/compare page: the program's sources have changes; commit them, or use --program:\n{changes}")
+    return program_commit("HEAD")
 
 
-def measure(section: Section, beside: pathlib.Path | None) -> list[Report]:
-    """Runs the section's command, and returns all its tables."""
-    kind, *flags = section.command.split()
-    comparison = module_of(kind)
-    parser = argparse.ArgumentParser()
-    comparison.add_arguments(parser)
-    earlier = len(reports)
-    comparison.main(parser.parse_args([*flags, "--beside", str(beside)] if beside and section.takes_beside else flags))
-    return reports[earlier:]
+def build_as_release() -> dict[str, str]:
+    """Returns the variables that make the runs use this build."""
+    folder = WORK / "program"
+    subprocess.run(["cmake", "--preset", "release", "-B", folder, f"-DCMAKE_CXX_FLAGS_RELEASE={RELEASE_FLAGS}", "-DSLIPSTREAM_TESTS=ON"],
+                   cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["cmake", "--build", folder, "--target", "slipstream", "bare_copy"], check=True, stdout=sys.stderr)
+    return {"SLIPSTREAM": str(folder / "slipstream"), "COMPARE_BARE_COPY": str(folder / "bare_copy")}
+
+
+def machine() -> str:
+    model = re.search(r"^model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+    processor = re.sub(r"\((R|TM)\)", "", model[1]) if model else os.uname().machine
+    return f"Linux {os.uname().release.split('-')[0]} with {os.cpu_count()} cores ({processor})"
+
+
+def prepare(options: argparse.Namespace) -> tuple[str, dict[str, str]]:
+    """Returns what the page says about the measurement, and the variables of the runs."""
+    if options.program and not (options.program.is_file() and os.access(options.program, os.X_OK)):
+        raise SystemExit(f"scripts/compare page: {options.program} is not a program")
+    if not options.program and (options.commit or options.flags):
+        raise SystemExit("scripts/compare page: --commit and --flags describe a --program")
+    if options.program and not options.trial and not (options.commit and options.flags):
+        raise SystemExit("scripts/compare page: --program needs --commit and --flags, which the page names")
+    commit = program_commit(options.commit or "HEAD") if options.program else clean_commit()
+    subprocess.run([ROOT / "scripts" / "setup", "test", "compare"], check=True)  # the runs have no terminal for sudo
+    variables = {"SLIPSTREAM": str(options.program.resolve())} if options.program else build_as_release()
+    if not options.program and clean_commit() != commit:
+        raise SystemExit("scripts/compare page: the program's sources have changed during the build; run it again")
+    if options.trial:
+        return "in a trial, whose figures mean nothing", variables | {"COMPARE_TRIAL": "1"}
+    return f"with the program of commit `{commit}`, built with `{options.flags or RELEASE_FLAGS}`, on {machine()}", variables
+
+
+def end(process: subprocess.Popen[bytes]) -> None:
+    """Lets the run stop its brokers and remove its files."""
+    process.terminate()
+    try:
+        process.wait(END_SECONDS_MAX)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.wait()
+
+
+class Runs:
+    """Makes each run a process of its own, so that none inherits variables, limits or a namespace from the one before."""
+
+    def __init__(self, folder: pathlib.Path, origin: str, variables: Mapping[str, str], is_trial: bool) -> None:
+        self._folder, self._origin, self._is_trial = folder, origin, is_trial
+        self._environment = {name: value for name, value in os.environ.items() if name not in ("SLIPSTREAM_KAFKA_VERSION", "COMPARE_TRIAL")}
+        self._environment |= variables
+        self._program = pathlib.Path(variables["SLIPSTREAM"])
+        self._program_time = self._program.stat().st_mtime_ns
+        folder.mkdir(parents=True, exist_ok=True)
+
+    def saved(self, name: str) -> Results | None:
+        """Returns the results of the same command with the same program and machine, if there are any."""
+        path = self._folder / f"{name}.md"
+        text = path.read_text() if path.exists() else ""
+        return Results(text) if text.startswith(self._title(name)) else None
+
+    def measure(self, name: str) -> Results:
+        """The output of a run that fails stays in NAME.part."""
+        note(f"starting {self._command(name)}")
+        part = self._folder / f"{name}.part"
+        part.write_text(self._title(name))
+        with open(part, "ab") as output:
+            # A session of its own keeps Ctrl-C away, so that the run is told only once to end.
+            process = subprocess.Popen([ROOT / "scripts" / "compare", *self._command(name).split()], env=self._environment,
+                                       stdin=subprocess.DEVNULL, stdout=output, start_new_session=True)
+        try:
+            if process.wait(RUN_SECONDS_MAX):
+                raise RunFailed(f"exit code {process.returncode}")
+        except subprocess.TimeoutExpired:
+            raise RunFailed(f"no end within {RUN_SECONDS_MAX} s") from None
+        finally:
+            end(process)
+        if self._program.stat().st_mtime_ns != self._program_time:
+            raise SystemExit(f"scripts/compare page: {self._program} has changed during the measurement")
+        return Results(part.rename(part.with_suffix(".md")).read_text())
+
+    def _command(self, name: str) -> str:
+        return f"{RUNS[name].command} {RUNS[name].trial_flags}" if self._is_trial else RUNS[name].command
+
+    def _title(self, name: str) -> str:
+        return f"`scripts/compare {self._command(name)}`, {self._origin}\n\n"
+
+
+def write_sections(page: pathlib.Path, origin: str, run: str, results: Mapping[str, Results]) -> None:
+    """Writes the sections that `run` completes."""
+    for name, section in SECTIONS.items():
+        if run in section.runs and all(each in results for each in section.runs):
+            try:
+                text = section.text(*(results[each] for each in section.runs))
+            except LookupError as error:
+                raise RunFailed(f"the section {name} lacks {error}") from None
+            page.write_text(with_section(page.read_text(), name, text, origin))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("sections", nargs="*", metavar="SECTION", help=f"{', '.join(SECTIONS)} (default: all)")
-    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program, for more rows in some tables")
+    parser.epilog = "runs:\n" + "\n".join(f"  {name:20}{run.command}" for name, run in RUNS.items())
+    parser.add_argument("runs", nargs="*", metavar="RUN", help="measure only these (default: all)")
+    parser.add_argument("--resume", action="store_true", help="measure only the runs that have no result with this commit, flags and machine")
+    parser.add_argument("--build-only", action="store_true", help="build the program, and measure nothing")
+    parser.add_argument("--program", type=pathlib.Path, help="measure this program instead of building one")
+    parser.add_argument("--commit", help="from which --program was built")
+    parser.add_argument("--flags", help="with which --program was compiled, as in --flags='-O2 -DNDEBUG'")
+    parser.add_argument("--trial", action="store_true",
+                        help="check that the runs work, with little data and cold JVMs; writes a copy of the page in build/compare/trial")
 
 
 def main(options: argparse.Namespace) -> None:
-    wanted: Sequence[str] = options.sections or list(SECTIONS)
-    if unknown := [name for name in wanted if name not in SECTIONS]:
-        raise SystemExit(f"scripts/compare page: no section '{unknown[0]}'; there are {', '.join(SECTIONS)}")
-    for name in wanted:
-        replace_section(PAGE.read_text(), name, "")  # fails before the measurement if the page lacks the section
-        text = "\n\n".join(written(SECTIONS[name], report) for report in measure(SECTIONS[name], options.beside))
-        PAGE.write_text(replace_section(PAGE.read_text(), name, text))  # at once: the next one may fail
+    if unknown := [name for name in options.runs if name not in RUNS]:
+        raise SystemExit(f"scripts/compare page: no run '{unknown[0]}'; there are {', '.join(RUNS)}")
+    for name in ("origin", *SECTIONS):
+        read_section(PAGE.read_text(), name)  # fails before the measurement if the page lacks one
+    origin, variables = prepare(options)
+    if options.build_only:
+        return
+    folder = WORK / ("trial" if options.trial else "results")
+    runs, page = Runs(folder, origin, variables, options.trial), folder / PAGE.name if options.trial else PAGE
+    if options.trial:
+        page.write_text(PAGE.read_text())
+    wanted = options.runs or list(RUNS)
+    results = {name: saved for name in RUNS if (options.resume or name not in wanted) and (saved := runs.saved(name))}
+    rows, failed, first = [], [], time.monotonic()
+    for name in dict.fromkeys(wanted):
+        began, outcome = time.monotonic(), "measured before" if name in results else "measured"
+        try:
+            results[name] = results.get(name) or runs.measure(name)
+            write_sections(page, origin, name, results)
+        except RunFailed as error:
+            failed.append(name)
+            outcome = f"failed: {error}"
+        rows.append([name, f"{time.monotonic() - began:.0f}", outcome])
+        note(f"{name}, {rows[-1][1]} s, {outcome}")
+    print(table(["run", "seconds", "result"], [*rows, ["all", f"{time.monotonic() - first:.0f}", os.path.relpath(page)]]))
+    if failed:
+        raise SystemExit(f"scripts/compare page: failed: {', '.join(failed)}; --resume keeps the results of the others")

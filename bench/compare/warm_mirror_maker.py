@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from brokers import Broker, Topic, unique
-from comparison import note, process_cpu
+from comparison import IS_TRIAL, note, process_cpu
 from copies import Copy, bytes_at
 from mirror_maker import HERE, VERSION, MirrorMaker, java_command
 from program_runs import wait_until
@@ -85,7 +85,7 @@ class WarmMirrorMaker(MirrorMaker):
                                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, bufsize=1)
         self._directory = directory
         self._flow: Flow | None = None
-        self._warm_up_left = float(JVM_WARM_UP_CPU_SECONDS)
+        self._warm_up_left = 0.0 if IS_TRIAL else float(JVM_WARM_UP_CPU_SECONDS)
         self._turn_bytes = 0.0  # copied in the flow's last turn
         self.prefix = ""  # of the copy's name
 

@@ -9,9 +9,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 COMMAND = ROOT / "scripts" / "compare"
 sys.path[:0] = [str(ROOT / "bench" / "compare"), str(ROOT / "tests" / "support")]
+sys.path.append(str(ROOT / "tests" / "kafka"))
 
 import page  # noqa: E402
-from comparison import Report  # noqa: E402
+import page_sections  # noqa: E402
+import page_text  # noqa: E402
+from comparison import table  # noqa: E402
 
 
 def compare(*flags):
@@ -35,17 +38,32 @@ class CompareTest(unittest.TestCase):
 
 
 class PageTest(unittest.TestCase):
-    def test_a_section_is_replaced_and_the_rest_stays(self):
-        text = page.written(page.Section("idle --idle 2"), Report("Two cores", ["who", "idle", "MB/s"], [["Kafka", "2", "7"]]))
-        self.assertIn("`scripts/compare idle --idle 2`: Two cores.\n\n| who   | idle | MB/s |", text)
-        before = "a\n<!-- x -->\n<!-- end of x -->\nb\n"
-        once = page.replace_section(before, "x", text)
-        self.assertEqual(once, f"a\n<!-- x -->\n{text}\n<!-- end of x -->\nb\n")
-        self.assertEqual(page.replace_section(once, "x", "new"), "a\n<!-- x -->\nnew\n<!-- end of x -->\nb\n")
+    PAGE = ("<!-- origin -->\nAll tables were measured at A.\n<!-- end of origin -->\n"
+            "a\n<!-- x -->\nold x\n<!-- end of x -->\nb\n<!-- y -->\nold y\n<!-- end of y -->\n")
 
-    def test_the_page_has_all_sections(self):
-        for name in page.SECTIONS:
-            page.replace_section(page.PAGE.read_text(), name, "")
+    def test_a_section_is_replaced_and_the_rest_stays(self):
+        self.assertEqual(page_text.with_section(self.PAGE, "x", "new x", "at A"), self.PAGE.replace("old x", "new x"))
+
+    def test_a_section_of_another_commit_says_so(self):
+        mixed = page_text.with_section(page_text.with_section(self.PAGE, "x", "new x", "at B"), "x", "new x", "at C")
+        self.assertEqual([page_text.read_section(mixed, name) for name in ("origin", "x", "y")],
+                         ["Unless a table says otherwise, it was measured at C.\n", "new x\n", "**These figures were measured at A.**\n\nold y\n"])
+        self.assertEqual(page_text.with_section(mixed, "y", "new y", "at C"), self.PAGE.replace("old", "new").replace("at A", "at C"))
+
+    def test_figures_are_found_by_row_and_column(self):
+        results = page_sections.Results(table(["who", "MB/s"], [["Kafka", "7"]]) + "\n\ntext\n\n" + table(["who", "ms"], [["Kafka", "2"]]))
+        self.assertEqual(results.cells(["ms", "MB/s"], "Kafka"), ["2", "7"])
+        self.assertRaises(LookupError, results.cells, ["ms"], "follow")
+
+    def test_every_table_of_the_page_is_in_a_section_that_is_measured(self):
+        text = page.PAGE.read_text()
+        for name in ("origin", *page_sections.SECTIONS):
+            text = page_text.replace_section(text, name, "")
+        self.assertNotIn("\n|", text)
+
+    def test_the_flags_are_those_of_a_release(self):
+        script = (ROOT / "scripts" / "release").read_text()
+        self.assertEqual("".join(re.search(r'FLAGS_RELEASE="\${CXXFLAGS:-(.*?)}(.*?)"', script).groups()), page.RELEASE_FLAGS)
 
 
 if __name__ == "__main__":

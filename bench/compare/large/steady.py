@@ -8,7 +8,7 @@ from contextlib import AbstractContextManager
 from typing import NamedTuple
 
 from brokers import Topic, unique
-from comparison import note, process_cpu
+from comparison import IS_TRIAL, note, process_cpu
 from copies import FRANZ_GO, franz_go_command
 from log_files import copied_end_offset
 from program_runs import wait_until
@@ -23,7 +23,7 @@ from large.testbed import Testbed, backup, mirror
 PARTITIONS, RECORDS_PER_SECOND = 2000, 200
 SETTLE_SECONDS, WINDOW_SECONDS = 7, 3
 QUIET_RECORDS = 50
-WARM_UP_RECORDS_PER_SECOND, WARM_UP_SECONDS_MAX = 2000, 36
+WARM_UP_RECORDS_PER_SECOND, WARM_UP_SECONDS_MAX = 2000, 1 if IS_TRIAL else 36
 COMPILERS_BUSY_MAX = 0.1  # of a core, in warm JVMs
 FOLLOW = "slipstream follow"
 
