@@ -183,7 +183,9 @@ std::string HeapBackend::LogEntries(Timestamp now) {
     Sweep(columns_[i].entries, now);
     for (const auto& [key, value] : columns_[i].entries) {
       entry.Add(spec, key, StateBatch::Operation::kPut, value);
-      if (entry.size() >= kLogEntryBytes) entries += std::exchange(entry, {}).Finish();
+      if (entry.size() < kLogEntryBytes) continue;
+      entries += std::move(entry).Finish();
+      entry = {};
     }
   }
   if (!entry.empty()) entries += std::move(entry).Finish();
