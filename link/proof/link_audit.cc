@@ -162,12 +162,9 @@ void LinkAudit::AddUncopied() {
     std::vector<std::string> known(copied.begin(), copied.end());
     for (const auto& [name, topic] : link_.source_metadata().topics) known.push_back(name);
     const std::vector<std::string> misses = config.topics.FindMisses(known).value_or(std::vector<std::string>());
-    for (const std::string& name : config.topics.LiteralNames()) {
-      // "orders-." is a pattern if it matches other topics, but db_orders does not stand in for "db.orders".
-      const bool is_missing =
-          name.ends_with('.') ? absl::c_linear_search(misses, name) : !absl::c_linear_search(known, name);
-      if (is_missing && IsWanted(name, config).value_or(true)) wanted->emplace(name, config.names.Of(name));
-    }
+    for (const std::string& name : config.topics.LiteralNames())
+      if (absl::c_linear_search(misses, name) && IsWanted(name, config).value_or(true))
+        wanted->emplace(name, config.names.Of(name));
   }
   for (const auto& [from, to] : *wanted) {
     if (copied.contains(from) || (order_.only != nullptr && !order_.only->Matches(from).value_or(true))) continue;
