@@ -18,6 +18,8 @@ from writers import Writer, kind_of
 LOSES_RECORDS = ("users", "aging", "fleeting")  # kinds of topics. All others keep each record
 SETTINGS = ("cleanup.policy", "retention.ms", "retention.bytes", "max.message.bytes", "segment.ms", "min.insync.replicas")
 GAP = re.compile(r"(\S+)-(\d+): the source deleted offsets (\d+) to (\d+) before they were copied")
+# After a kill, a mirror may not know where its copy of the deleted records has ended.
+GAP_BELOW = re.compile(r"(\S+)-(\d+): the source deleted everything below offset (\d+), perhaps before all of it was copied")
 
 
 class HasReplicas(Protocol):
@@ -94,6 +96,8 @@ def of_fleeting(writer: Writer, source: Contents, copy: Contents, said: str) -> 
     gaps = collections.defaultdict[tuple[str, int], set[int]](set)
     for name, index, first, last in GAP.findall(said):
         gaps[name, int(index)].update(range(int(first), int(last) + 1))
+    for name, index, start in GAP_BELOW.findall(said):
+        gaps[name, int(index)].update(range(int(start)))
     for index, confirmed in writer.confirmed.items():
         values = [record.value or b"" for record in records_in(copy, writer.topic, index)]
         if values != sorted(kept := set(values)):

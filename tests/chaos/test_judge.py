@@ -34,7 +34,9 @@ class JudgeTest(unittest.TestCase):
         writer = Writer("seed1-fleeting", "group")
         writer.confirmed = side("abcd", topic=writer.topic).topics[writer.topic].partitions
         named = "seed1-fleeting-0: the source deleted offsets 1 to 2 before they were copied"
-        for values, said, is_right in (("abcd", "", True), ("ad", named, True), ("ad", "", False), ("a", named, False), ("abbcd", "", False)):
+        below = f"{writer.topic}-0: the source deleted everything below offset 3, perhaps before all of it was copied"
+        for values, said, is_right in (("abcd", "", True), ("ad", named, True), ("ad", "", False), ("a", named, False), ("abbcd", "", False),
+                                       ("ad", below, True), ("a", below, False)):
             with self.subTest(values, said=said):
                 self.assertEqual(not list(judge.of_fleeting(writer, Contents({}), side(values, topic=writer.topic), said)), is_right)
 
