@@ -120,6 +120,7 @@ std::map<std::string, LinkedTopic> TopicPlacement::LinksTo(const MirroredTopics&
 asio::awaitable<absl::Status> TopicPlacement::GiveAway(const ChosenCopies& copies) {
   SLIP_CO_RETURN_IF_ERROR(co_await RestoreSettings());
   const ReplicaPlacer placer = Placer();
+  SLIP_CO_RETURN_IF_ERROR(NoteMissingReplicas(placer));
   std::map<TopicPartition, std::vector<BrokerId>> targets;
   std::vector<TopicPartition> to_elect;
   for (const auto& [id, topic] : image_.topics()) {

@@ -83,6 +83,9 @@ class TopicPlacement {
   // Returns the replicas that the partition has or is getting, without links. One of them is alive, if any broker is.
   std::vector<BrokerId> ReplicasAfterLeaving(const ReplicaPlacer& placer, const ClusterTopic& topic,
                                              const AssignedPartition& partition) const;
+  // Notes the replicas that new partitions lack. Kafka gives a new partition as many replicas as partition 0 has at
+  // that moment, and LeavingReplica may have left brokers out.
+  absl::Status NoteMissingReplicas(const ReplicaPlacer& placer);
   // Takes the next step of LeavingReplica for these partitions, and for those that the link's file has noted. An empty
   // list cancels the partition's reassignment.
   asio::awaitable<absl::Status> Leave(LinkedTopics::WantedReplicas targets);

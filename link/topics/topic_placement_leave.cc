@@ -39,6 +39,21 @@ std::vector<BrokerId> TopicPlacement::ReplicasAfterLeaving(const ReplicaPlacer& 
   return wanted;
 }
 
+absl::Status TopicPlacement::NoteMissingReplicas(const ReplicaPlacer& placer) {
+  LinkedTopics::WantedReplicas noted = linked_.wanted_replicas();
+  for (const auto& [first, wanted] : linked_.wanted_replicas()) {
+    const ClusterTopic* const topic = first.partition == 0 ? image_.FindTopic(first.topic) : nullptr;
+    if (topic == nullptr) continue;
+    for (const auto& [number, partition] : topic->partitions) {
+      if (partition.replicas.size() >= wanted.size() || topic->IsReassigned(number)) continue;
+      std::vector<BrokerId> filled = placer.Fill(placer.WithoutLinks(partition.replicas), wanted.size(),
+                                                 ReplicaPlacer::TurnOf(partition.partition));
+      if (filled.size() > partition.replicas.size()) noted.try_emplace(partition.partition, std::move(filled));
+    }
+  }
+  return linked_.SetWantedReplicas(std::move(noted));
+}
+
 asio::awaitable<absl::Status> TopicPlacement::Leave(LinkedTopics::WantedReplicas targets) {
   for (const auto& [name, wanted] : linked_.wanted_replicas()) {
     const AssignedPartition* const partition = image_.Find(name);

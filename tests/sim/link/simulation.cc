@@ -3,6 +3,8 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/post.hpp>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -69,6 +71,12 @@ class Simulation {
   bool HasBegun(const Promise& promise) { return HasBegun(promise.topic.value_or("")); }
 
   asio::awaitable<void> RunAll() {
+    auto& on_partition = target_.controller().on_partition;
+    on_partition = [this, check = on_partition](const TopicPartition& name) {
+      check(name);
+      if (name.partition == 0 && workload_->foreign_topics().contains(name.topic))
+        asio::post(io_, [this, name] { workload_->GrowIfShort(name.topic); });
+    };
     faults_->Start();
     faults_->Repeat(options_.source.produce_every, [this] {
       if (are_clients_on_) workload_->Produce();

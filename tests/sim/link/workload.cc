@@ -102,4 +102,9 @@ void Workload::CreateForeignTopic() {
     foreign_[name] = static_cast<size_t>(replicas);
 }
 
+void Workload::GrowIfShort(const std::string& topic) {
+  if (target_.controller().Find({topic, 0})->replicas.size() < foreign_.at(topic))
+    target_.controller().Ask(CreatePartitionsRequest{.topics = {{.name = topic, .count = 3}}});
+}
+
 }  // namespace slipstream::link_sim

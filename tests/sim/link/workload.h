@@ -22,6 +22,8 @@ class Workload {
   void Produce();  // one batch, or the end of a transaction
   void ChangeTopics();
   void CreateForeignTopic();
+  // Adds a third partition to a foreign topic if its partition 0 lacks replicas right now, which is the worst moment.
+  void GrowIfShort(const std::string& topic);
   // Lets the topic's producers commit, if the source is up, and write no more.
   void StopWriting(const std::string& topic);
 
