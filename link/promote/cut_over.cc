@@ -231,8 +231,8 @@ asio::awaitable<absl::Status> CutOver::End() {
     const absl::Status left = co_await WaitForAll(first_moving, "it is no copy, and still lacks its final replicas");
     if (absl::IsCancelled(left)) co_return left;
     if (const std::optional<TopicPartition> alone = FindOnlyInSyncHere(parts_.member.image(), parts_.self))
-      co_return absl::UnavailableError(
-          absl::StrCat(alone->ToString(), " has no other in-sync replica; start its brokers"));
+      co_return absl::UnavailableError(absl::StrCat(
+          alone->ToString(), " has no other in-sync replica; start its brokers, or wait for its reassignment"));
     if (!left.ok()) tell_(absl::StrCat(left.message(), "; check its replicas, and reassign it"));
   }
   std::optional<LinkAudit> audit;  // first, as it needs the topics

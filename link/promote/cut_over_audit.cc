@@ -163,7 +163,7 @@ absl::Status CutOver::Refusal(const AuditReport& report, bool counts_lag) const 
 void CutOver::TellOfExcuses(const AuditReport& report) const {
   for (const AuditLine& line : SummarizeItems(report.items)) {
     if (line.example.verdict() != Verdict::kExcused) continue;
-    const int64_t sum = line.after_end > 0 ? line.after_end : line.offsets;  // what the example counts
+    const int64_t sum = std::max(line.after_end, line.offsets);
     const bool has_sum = line.example.kind == ItemKind::kPartition && line.items > 1 && sum > 0;
     tell_(absl::StrCat("excused: ", line.Describe(), has_sum ? absl::StrCat("; ", sum, " offsets in all") : ""));
   }

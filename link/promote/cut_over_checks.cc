@@ -159,7 +159,7 @@ absl::Status CutOver::CheckPartitions() const {
   if (!link_.has_source())
     return absl::UnavailableError(absl::StrCat("the source does not respond; if it is lost, use --without-source ",
                                                is_by_topic() ? "instead of --topic " : "",
-                                               "to hand the copies over as they are"));
+                                               "to promote the copies as they are"));
   SLIP_RETURN_IF_ERROR(CheckChoice());
   const auto counts = [this](const std::string& topic) {
     AuditItem item;
@@ -177,7 +177,7 @@ absl::Status CutOver::CheckPartitions() const {
           partition->copy.state() == MirrorState::kGap
               ? absl::StrCat("; restart the link with --on-gap ", name.topic, "=continue to copy the later records")
               : "; solve that",
-          ", or hand it over as it is with --excuse partition:", name.ToString()));
+          ", or promote it as it is with --excuse partition:", name.ToString()));
   return absl::OkStatus();
 }
 

@@ -35,7 +35,7 @@ std::vector<std::string> ListUncreatedPartitions(const LinkParts& parts, const L
     add(promoted.link.source_topic, FindSourceOfPromoted(promoted, source, link.config()), copy);
   for (const auto& [copy, linked] : parts.linked.topics())
     if (const auto found = source.topics.find(linked.source_topic);
-        found != source.topics.end() && !parts.linked.IsPromoted(copy))
+        found != source.topics.end() && linked.source_cluster == source.cluster_id && !parts.linked.IsPromoted(copy))
       add(linked.source_topic, &found->second, copy);
   return names;
 }

@@ -163,7 +163,7 @@ absl::Status TopicRoster::CheckTopics(const std::function<bool(const std::string
       return absl::FailedPreconditionError(
           absl::StrCat("the link no longer selects topic ", link.source_topic,
                        ", so its copy may lack records; start the link with ",
-                       "that topic, or hand it over as it is with --excuse topic:", link.source_topic));
+                       "that topic, or promote it as it is with --excuse topic:", link.source_topic));
     }
     if (const std::string now = config_.names.Of(link.source_topic); now != name && image_.FindTopic(name) != nullptr)
       return absl::FailedPreconditionError(absl::StrCat(
