@@ -121,17 +121,17 @@ class EndlessDivergenceTest : public FetchLaneTruncationTest {
 
 // What would happen: a full fetch of every partition of the lane for each time round.
 TEST_F(EndlessDivergenceTest, Rel20_IsAskedForLessAndLessOften) {
-  for (const int seconds : {1, 2, 4}) {
+  for (const int wait_s : {1, 2, 4}) {
     GiveAndTakeBack();
     EXPECT_EQ(Progress(kP0)->health.load(), PartitionHealth::kDelayed);
-    ExpectAskedAfter(std::chrono::seconds(seconds));
+    ExpectAskedAfter(std::chrono::seconds(wait_s));
   }
 }
 
 TEST_F(EndlessDivergenceTest, Rel20_IsForgottenOnceSomethingStays) {
-  for (const int seconds : {1, 2}) {
+  for (const int wait_s : {1, 2}) {
     GiveAndTakeBack();
-    ExpectAskedAfter(std::chrono::seconds(seconds));
+    ExpectAskedAfter(std::chrono::seconds(wait_s));
   }
   Serve({{{.partition = kP0, .records = Batch(10, 2, 4)}}});
   Serve({{{.partition = kP0, .records = Batch(12, 3, 5)}}});

@@ -12,16 +12,16 @@ namespace {
 
 // The example of RFC 7677.
 TEST(Scram, ComputesTheProofsOfTheStandardsExample) {
-  constexpr SaslMechanism kMechanism = SaslMechanism::kScramSha256;
+  constexpr SaslMechanism kSha256 = SaslMechanism::kScramSha256;
   std::string salt;
   ASSERT_TRUE(absl::Base64Unescape("W22ZaJ0SNY7soEsUEjb6gQ==", &salt));
-  const ScramKeys keys = MakeScramKeys(kMechanism, Secret("pencil"), salt, 4096);
+  const ScramKeys keys = MakeScramKeys(kSha256, Secret("pencil"), salt, 4096);
   const std::string nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
   const std::string text =
       absl::StrCat("n=user,r=rOprNGfwEbeRWgbNEkqO,r=", nonce, ",s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,c=biws,r=", nonce);
-  EXPECT_EQ(absl::Base64Escape(Xor(keys.client_key, ScramHmac(kMechanism, keys.stored_key, text))),
+  EXPECT_EQ(absl::Base64Escape(Xor(keys.client_key, ScramHmac(kSha256, keys.stored_key, text))),
             "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
-  EXPECT_EQ(absl::Base64Escape(ScramHmac(kMechanism, keys.server_key, text)),
+  EXPECT_EQ(absl::Base64Escape(ScramHmac(kSha256, keys.server_key, text)),
             "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
 }
 
