@@ -16,6 +16,12 @@
 namespace slipstream {
 namespace {
 
+constexpr int kRefreshesToFixSettings = 6;
+
+bool IsFixedWithSettings(const AuditItem& item) {
+  return item.fails && (item.cause == Cause::kKeepsLess || item.cause == Cause::kAclsMissing);
+}
+
 bool HasPosition(const MirroredPartition& partition) { return partition.is_attached(); }
 
 std::vector<TopicPartition> ListElsewhere(const MirroredPartitions& partitions) {
@@ -58,7 +64,7 @@ MirrorAudit::MirrorAudit(TaskGroup& owner, const MirrorConfig& config, const Par
 }
 
 asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
-  std::chrono::steady_clock::time_point list_at;
+  std::chrono::steady_clock::time_point list_at, fixed_at;
   // Listing the facts of all partitions costs much, and rarely yields any before the first position.
   const auto has_facts = [&] {
     const auto is_decided = [](const auto& entry) {
@@ -72,9 +78,13 @@ asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
     return false;
   };
   const AuditWatch::Audit audit = [&]() -> asio::awaitable<std::optional<AuditReport>> {
-    if (!is_ready() || !has_facts()) co_return std::nullopt;
+    if (std::chrono::steady_clock::now() < fixed_at || !is_ready() || !has_facts()) co_return std::nullopt;
     GroupsAtSource groups = co_await ReadGroups();
-    co_return co_await Ask(Promise::kRunning, std::move(groups));
+    std::optional<AuditReport> report = co_await Ask(Promise::kRunning, std::move(groups));
+    // A finding is a trouble once a second audit has it too. That audit must not overtake the mirror's own fix.
+    if (report && std::ranges::any_of(report->items, IsFixedWithSettings))
+      fixed_at = std::chrono::steady_clock::now() + kRefreshesToFixSettings * config_.intervals.refresh;
+    co_return report;
   };
   co_await watch_.Run(audit, config_.intervals.refresh);
 }
