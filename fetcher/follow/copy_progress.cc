@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "session/wire/error_status.h"
+#include "fetcher/follow/shown_health.h"
 
 namespace slipstream {
 namespace {
@@ -12,13 +12,6 @@ namespace {
 std::optional<int64_t> LagIn(PartitionState state, const PartitionProgress& progress) {
   const std::optional<int64_t> lag = progress.LastKnownLag();
   return lag == 0 && !IsBeingCopied(state) ? std::nullopt : lag;
-}
-
-// A new leader epoch fails the fetches only until the next metadata.
-PartitionHealth HealthOf(const PartitionCopy& copy) {
-  const PartitionHealth health = copy.progress->health.load();
-  if (health != PartitionHealth::kFailed || copy.trouble.lasting()) return health;
-  return KafkaErrorOf(copy.trouble.why()) == KafkaError::kFencedLeaderEpoch ? PartitionHealth::kDelayed : health;
 }
 
 }  // namespace
@@ -36,7 +29,9 @@ FollowSnapshot CopyProgress::Count(bool until_caught_up) const {
   snapshot.partitions = copies_.size();
   for (const auto& [partition, copy] : copies_) {
     const PartitionState state = StateOf(partition, copy);
-    const PartitionHealth health = state == PartitionState::kFailed ? PartitionHealth::kFailed : HealthOf(copy);
+    PartitionHealth health = copy.progress->health.load();
+    if (state != PartitionState::kOffline)  // that cause is reported with the log dir
+      health = state == PartitionState::kFailed ? PartitionHealth::kFailed : ShownHealth(health, copy.trouble);
     const bool known = LeaderResponds(copy);
     const std::optional<int64_t> lag = LagIn(state, *copy.progress);
     // A run until caught up ends at what the leader had when the run began.
@@ -76,7 +71,7 @@ std::vector<PartitionSnapshot> CopyProgress::Describe(bool rate_used_up) const {
 PartitionState CopyProgress::StateOf(const TopicPartition& partition, const PartitionCopy& copy) const {
   if (log_dirs_.IsOffline(partition, copy)) return PartitionState::kOffline;
   if (absl::IsOutOfRange(copy.trouble.why())) return PartitionState::kStoppedByGap;
-  const PartitionHealth health = HealthOf(copy);
+  const PartitionHealth health = ShownHealth(copy.progress->health.load(), copy.trouble);
   const bool is_replaced =
       leaders_.TroubleAt(copy.leader.leader) == TroubleKind::kOtherCluster && !LeaderResponds(copy);
   if (health == PartitionHealth::kFailed || is_replaced) return PartitionState::kFailed;

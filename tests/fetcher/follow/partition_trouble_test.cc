@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "fetcher/follow/shown_health.h"
+
 namespace slipstream {
 namespace {
 
@@ -42,6 +44,24 @@ TEST(PartitionTrouble, RetriesThatHelpNothingForHalfAMinuteMakeItLasting) {
   }
   trouble.Add(fenced, false, kStart + std::chrono::seconds(30));
   EXPECT_TRUE(trouble.lasting());
+}
+
+TEST(PartitionTrouble, AFailureIsShownOnceItsCauseIsKnownAndIsNoNewEpoch) {
+  const absl::Status fenced = WithKafkaError(absl::FailedPreconditionError("fenced"), KafkaError::kFencedLeaderEpoch);
+  struct Case {
+    absl::Status why;  // OK: the report is on its way
+    bool lasting;
+    PartitionHealth shown;
+  };
+  for (const Case& one : {Case{absl::OkStatus(), false, PartitionHealth::kDelayed},
+                          Case{fenced, false, PartitionHealth::kDelayed}, Case{fenced, true, PartitionHealth::kFailed},
+                          Case{absl::DataLossError("damaged"), false, PartitionHealth::kFailed}}) {
+    PartitionTrouble trouble;
+    if (!one.why.ok()) trouble.Add(one.why, one.lasting, kStart);
+    EXPECT_EQ(ShownHealth(PartitionHealth::kFailed, trouble), one.shown) << one.why;
+    for (const PartitionHealth other : {PartitionHealth::kFetching, PartitionHealth::kDelayed})
+      EXPECT_EQ(ShownHealth(other, trouble), other) << one.why;
+  }
 }
 
 }  // namespace
