@@ -227,6 +227,12 @@ absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics)
   return Replace(std::move(changed));
 }
 
+absl::Status LinkedTopics::NoteSourceId(const std::string& topic, const Uuid& id) {
+  Content changed = content_;
+  changed.topics.at(topic).source_topic_id = id;
+  return Replace(std::move(changed));
+}
+
 absl::Status LinkedTopics::BeginCutOver(bool of_all, const PromotedTopics& promoted) {
   Content changed = content_;
   changed.has_cut_over_begun = changed.has_cut_over_begun || of_all;

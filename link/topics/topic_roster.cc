@@ -195,10 +195,7 @@ void TopicRoster::StoreFirstId(const std::string& copy, const TopicMetadata& sou
         found->second->last_batch)
       return;
   }
-  const bool is_overcompacted = linked_.overcompacted().contains(copy);  // Add forgets that
-  // After an error the next refresh tries again.
-  linked_.Add({{copy, {linked->source_cluster, linked->source_topic, source.topic_id}}}).IgnoreError();
-  if (is_overcompacted) linked_.NoteOvercompacted({copy}).IgnoreError();
+  linked_.NoteSourceId(copy, source.topic_id).IgnoreError();  // the next refresh tries again
 }
 
 void TopicRoster::AddForbidden() {

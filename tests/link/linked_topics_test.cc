@@ -134,6 +134,23 @@ TEST(LinkedTopics, AFinishedTopicIsKnownUntilItIsLinkedAgain) {
   EXPECT_TRUE(linked.lost().empty());
 }
 
+TEST(LinkedTopics, AFirstIdOfTheSourceChangesNothingElse) {
+  const TempDir dir;
+  const LinkedTopics::Starts starts = {{0, Offset{7}}};
+  LinkedTopics linked;
+  ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  ASSERT_EQ(linked.Add({{"a", {"cluster-1", "a", Uuid{}}}}), absl::OkStatus());
+  ASSERT_EQ(linked.NoteOvercompacted({"a"}), absl::OkStatus());
+  ASSERT_EQ(linked.NoteStarts({{"a", starts}}), absl::OkStatus());
+  ASSERT_EQ(linked.NoteSourceId("a", Uuid{1, 2}), absl::OkStatus());
+
+  LinkedTopics read;
+  ASSERT_EQ(read.Read(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(read.topics().at("a").source_topic_id, (Uuid{1, 2}));
+  EXPECT_EQ(read.overcompacted(), std::set<std::string>{"a"});
+  EXPECT_EQ(read.StartsOf("a"), starts);
+}
+
 TEST(LinkedTopics, AFinishedTopicMayLackItsEnds) {
   const TempDir dir;
   const PromotedTopic orders{{"cluster-1", "orders", Uuid{1, 2}}, Uuid{5, 6}, BrokerId{100}, -1, {}};
