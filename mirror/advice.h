@@ -20,8 +20,7 @@ inline std::string HowToCopyAgain(const std::string& topic, const ClusterMetadat
 
 // The same advice from a link. A link does not know of a promote that ran while it was down.
 inline std::string HowToLinkAgain(const std::string& topic, const ClusterMetadata& target) {
-  return absl::StrCat(HowToCopyAgain(topic, target),
-                      ". The topic may also have been promoted: then clients use it, so keep it");
+  return "unless the topic was promoted and clients use it, " + HowToCopyAgain(topic, target);
 }
 
 }  // namespace slipstream

@@ -175,7 +175,7 @@ void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
       command.add_flag("--without-source", flags.without_source,
                        "the source is lost: promote what was copied, without waiting for more");
   AddListFlag(command, "--topic", flags.topics,
-              "promote only these topics, written as for mirror --topic, while the link goes on for the others; "
+              "promote only these topics, written as for mirror --topic, while the link continues for the others; "
               "may be repeated")
       ->excludes(without_source)
       ->check(NotEmpty());
