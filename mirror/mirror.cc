@@ -360,7 +360,7 @@ bool Mirror::IsAuditable() const {
 
 void Mirror::FixFindings(const AuditReport& report) {
   for (const AuditItem& item : report.items) {
-    if (item.cause == Cause::kKeepsLess || item.cause == Cause::kAclsMissing) {
+    if (IsFixedWithSettings(item.cause)) {
       preparer_.CompareSettingsSoon();
       clusters_.WantRefresh();
     } else if (item.cause == Cause::kEndLost) {  // only the next batch would show it

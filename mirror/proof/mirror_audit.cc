@@ -18,9 +18,7 @@ namespace {
 
 constexpr int kRefreshesToFixSettings = 6;
 
-bool IsFixedWithSettings(const AuditItem& item) {
-  return item.fails && (item.cause == Cause::kKeepsLess || item.cause == Cause::kAclsMissing);
-}
+bool AwaitsFix(const AuditItem& item) { return item.fails && IsFixedWithSettings(item.cause); }
 
 bool HasPosition(const MirroredPartition& partition) { return partition.is_attached(); }
 
@@ -82,7 +80,7 @@ asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
     GroupsAtSource groups = co_await ReadGroups();
     std::optional<AuditReport> report = co_await Ask(Promise::kRunning, std::move(groups));
     // A finding is a trouble once a second audit has it too. That audit must not overtake the mirror's own fix.
-    if (report && std::ranges::any_of(report->items, IsFixedWithSettings))
+    if (report && std::ranges::any_of(report->items, AwaitsFix))
       fixed_at = std::chrono::steady_clock::now() + kRefreshesToFixSettings * config_.intervals.refresh;
     co_return report;
   };
