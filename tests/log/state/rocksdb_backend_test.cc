@@ -8,6 +8,7 @@
 #include "log/state/generations.h"
 #include "log/state/typed_state.h"
 #include "tests/log/state/hand_clock.h"
+#include "tests/log/state/state_backend_fixture.h"
 #include "tests/log/state/stopping_io.h"
 #include "tests/support/temp_dir.h"
 
@@ -18,11 +19,6 @@ using std::chrono::milliseconds;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Optional;
-
-using Positions = ValueState<TopicPartition, Offset>;
-using Names = ListState<std::string, std::string>;
-
-const TopicPartition kA0{"a", 0}, kA1{"a", 1};
 
 class RocksDbBackendTest : public ::testing::Test {
  protected:
