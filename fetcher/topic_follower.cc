@@ -12,6 +12,7 @@
 #include "fetcher/lane/fetch_lane.h"
 #include "fetcher/source/subscription.h"
 #include "log/status.h"
+#include "log/trouble.h"
 #include "session/remote_leader_endpoint.h"
 
 namespace slipstream {
@@ -91,10 +92,12 @@ class TopicFollower::Events final : public FetchEvents, public Subscription::Eve
     });
   }
   void OnPartitionFailed(const TopicPartition& partition, const absl::Status& why, bool for_good) override {
-    if (absl::IsOutOfRange(why)) return;  // OnGap or OnOtherRecords reports it
-    Post([this, partition, why, for_good] {
+    if (TroubleOf(why) == TroubleKind::kGap) return;  // OnGap or OnOtherRecords reports it
+    // The log has this code too, and from here on it would mean a gap.
+    const absl::Status cause = absl::IsOutOfRange(why) ? Restate(why, absl::StatusCode::kInternal) : why;
+    Post([this, partition, cause, for_good] {
       follower_.EndIfError(follower_.log_dirs_.Check());
-      follower_.troubles_.OnFailed(partition, why, for_good);
+      follower_.troubles_.OnFailed(partition, cause, for_good);
     });
   }
   void OnReadReplicaNamed(const TopicPartition& partition, BrokerId replica) override {

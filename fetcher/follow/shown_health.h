@@ -7,8 +7,8 @@
 
 namespace slipstream {
 
-// A lane sets its health before its report of the cause reaches the control thread. So a failure counts only once the
-// cause is known. A new leader epoch is no such cause: it fails the fetches only until the next metadata.
+// Returns kFailed only once the cause is known, because a lane sets its health before its report arrives. A new leader
+// epoch is no such cause: it fails the fetches only until the next metadata.
 inline PartitionHealth ShownHealth(PartitionHealth of_lane, const PartitionTrouble& trouble) {
   if (of_lane != PartitionHealth::kFailed || trouble.lasting()) return of_lane;
   const bool may_pass = !trouble.any() || KafkaErrorOf(trouble.why()) == KafkaError::kFencedLeaderEpoch;

@@ -12,6 +12,7 @@
 #include "fetcher/lane/truncation.h"
 #include "fetcher/source/refresh_schedule.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -274,7 +275,7 @@ void TopicCheck::FailWithGap(FollowedPartition& partition) {
       "gap: the topic was deleted and created again at the source, or has lost records (the source does not have the "
       "copy's last record)");
   partition.progress().ForgetLeader();
-  partitions_.MarkFailed(partition, why);
+  partitions_.MarkFailed(partition, WithTrouble(why, TroubleKind::kGap));
   reports_.events.OnOtherRecords(partition.name(), why);
 }
 

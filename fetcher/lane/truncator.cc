@@ -6,6 +6,7 @@
 #include <map>
 
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -217,11 +218,11 @@ bool Truncator::ContinuesOverGap(FollowedPartition& partition, const OffsetReset
   const bool restart = config_.gap_policy == GapPolicy::kRestart ||
                        (config_.gap_policy == GapPolicy::kSetAside && empty);  // there is nothing to set aside
   reports_.events.OnGap(partition.name(), gap, restart ? std::optional(reset.fetch_offset) : std::nullopt);
-  if (!restart)
-    partitions_.MarkFailed(partition,
-                           absl::OutOfRangeError(absl::StrCat("offsets ", gap.from.value, " to ", gap.to.value - 1,
-                                                              " were deleted at the source")));
-  return restart;
+  if (restart) return true;
+  const absl::Status why = absl::OutOfRangeError(
+      absl::StrCat("offsets ", gap.from.value, " to ", gap.to.value - 1, " were deleted at the source"));
+  partitions_.MarkFailed(partition, WithTrouble(why, TroubleKind::kGap));
+  return false;
 }
 
 void Truncator::RebuildFrom(FollowedPartition& partition, const absl::StatusOr<RemoteLogState>& state) {
