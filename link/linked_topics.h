@@ -44,7 +44,7 @@ class LinkedTopics {
   static absl::StatusOr<bool> AnyIn(FileIo& io, const std::vector<std::filesystem::path>& log_dirs);
   // The key is the topic's name in this cluster.
   absl::Status Add(const std::map<std::string, LinkedTopic>& topics);
-  // For a topic that was linked while its source had no id. All else that is known of it stays.
+  // Stores the id of a topic that was linked without one. Its other notes stay. REQUIRES: it is linked.
   absl::Status NoteSourceId(const std::string& topic, const Uuid& id);
   absl::Status Remove(const std::vector<std::string>& topics);  // with their own settings
   // Notes that a cut-over has begun: from now on the copies may have what the source lacks. `of_all`: the link ends
