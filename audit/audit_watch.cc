@@ -16,9 +16,12 @@ constexpr std::chrono::milliseconds kUntilAuditable{500};
 }  // namespace
 
 std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
-  std::set<std::string> failed_before, unknown_topics, judged;
-  for (const AuditItem& item : last_.items)
-    if (item.fails) failed_before.insert(item.Label());
+  std::set<std::string> failed_before, known_before, unknown_topics, judged;
+  for (const AuditItem& item : last_.items) {
+    if (!item.fails) continue;
+    failed_before.insert(item.Label());
+    if (item.verdict() != Verdict::kUnknown) known_before.insert(item.Label());
+  }
   std::map<std::string, AuditItem> before;
   for (AuditItem& item : std::exchange(troubles_, {})) before.emplace(item.Label(), std::move(item));
   std::vector<AuditItem> added;
@@ -27,11 +30,13 @@ std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
     const std::string label = item.Label();
     const auto old = before.find(label);
     const bool is_unknown = item.verdict() == Verdict::kUnknown;
+    // An audit that could not look does not confirm what the next one finds.
+    const bool is_confirmed = (is_unknown ? failed_before : known_before).contains(label);
     judged.insert(label);
     if (is_unknown && item.kind == ItemKind::kTopic) unknown_topics.insert(item.name);
     if (old != before.end() && is_unknown && old->second.verdict() == Verdict::kShort) {
       troubles_.push_back(old->second);
-    } else if (item.fails && (old != before.end() || failed_before.contains(label))) {
+    } else if (item.fails && (old != before.end() || is_confirmed)) {
       troubles_.push_back(item);
       if (old == before.end() || old->second.cause != item.cause) added.push_back(item);
     } else {

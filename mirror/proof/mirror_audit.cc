@@ -18,7 +18,14 @@ namespace {
 
 constexpr int kRefreshesToFixSettings = 6;
 
-bool AwaitsFix(const AuditItem& item) { return item.fails && IsFixedWithSettings(item.cause); }
+// Returns whether the report has a finding that the mirror fixes by itself, and that is no trouble yet.
+bool AwaitsFix(const AuditReport& report, const AuditFindings& known) {
+  std::set<std::string> troubles;
+  for (const AuditItem& item : known.troubles()) troubles.insert(item.Label());
+  return std::ranges::any_of(report.items, [&troubles](const AuditItem& item) {
+    return item.fails && IsFixedWithSettings(item.cause) && !troubles.contains(item.Label());
+  });
+}
 
 bool HasPosition(const MirroredPartition& partition) { return partition.is_attached(); }
 
@@ -62,7 +69,7 @@ MirrorAudit::MirrorAudit(TaskGroup& owner, const MirrorConfig& config, const Par
 }
 
 asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
-  std::chrono::steady_clock::time_point list_at, fixed_at;
+  std::chrono::steady_clock::time_point list_at, next_audit_at;
   // Listing the facts of all partitions costs much, and rarely yields any before the first position.
   const auto has_facts = [&] {
     const auto is_decided = [](const auto& entry) {
@@ -76,12 +83,12 @@ asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
     return false;
   };
   const AuditWatch::Audit audit = [&]() -> asio::awaitable<std::optional<AuditReport>> {
-    if (std::chrono::steady_clock::now() < fixed_at || !is_ready() || !has_facts()) co_return std::nullopt;
+    if (std::chrono::steady_clock::now() < next_audit_at || !is_ready() || !has_facts()) co_return std::nullopt;
     GroupsAtSource groups = co_await ReadGroups();
     std::optional<AuditReport> report = co_await Ask(Promise::kRunning, std::move(groups));
     // A finding is a trouble once a second audit has it too. That audit must not overtake the mirror's own fix.
-    if (report && std::ranges::any_of(report->items, AwaitsFix))
-      fixed_at = std::chrono::steady_clock::now() + kRefreshesToFixSettings * config_.intervals.refresh;
+    if (report && AwaitsFix(*report, watch_.findings()))
+      next_audit_at = std::chrono::steady_clock::now() + kRefreshesToFixSettings * config_.intervals.refresh;
     co_return report;
   };
   co_await watch_.Run(audit, config_.intervals.refresh);

@@ -16,7 +16,7 @@
 
 namespace slipstream {
 
-// Whether a mirror removes this cause when it compares its topics' settings and ACLs.
+// Returns whether a mirror removes this cause when it compares its topics' settings and ACLs.
 inline bool IsFixedWithSettings(Cause cause) { return cause == Cause::kKeepsLess || cause == Cause::kAclsMissing; }
 
 // Of mirrors that share a topic, the one with partition 0 audits its settings and ACLs. Used on one thread; calls may
