@@ -97,7 +97,10 @@ def of_fleeting(writer: Writer, source: Contents, copy: Contents, said: str) -> 
     for name, index, first, last in GAP.findall(said):
         gaps[name, int(index)].update(range(int(first), int(last) + 1))
     for name, index, start in GAP_BELOW.findall(said):
-        gaps[name, int(index)].update(range(int(start)))
+        # That gap begins after the last record below `start` that the copy has.
+        copied = {record.value for record in records_in(copy, name, int(index))}
+        below = [record for record in writer.confirmed.get(int(index), ()) if record.offset < int(start)]
+        gaps[name, int(index)].update(range(max((record.offset + 1 for record in below if record.value in copied), default=0), int(start)))
     for index, confirmed in writer.confirmed.items():
         values = [record.value or b"" for record in records_in(copy, writer.topic, index)]
         if values != sorted(kept := set(values)):

@@ -36,7 +36,7 @@ class JudgeTest(unittest.TestCase):
         named = "seed1-fleeting-0: the source deleted offsets 1 to 2 before they were copied"
         below = f"{writer.topic}-0: the source deleted everything below offset 3, perhaps before all of it was copied"
         for values, said, is_right in (("abcd", "", True), ("ad", named, True), ("ad", "", False), ("a", named, False), ("abbcd", "", False),
-                                       ("ad", below, True), ("a", below, False)):
+                                       ("ad", below, True), ("a", below, False), ("acd", below, False)):
             with self.subTest(values, said=said):
                 self.assertEqual(not list(judge.of_fleeting(writer, Contents({}), side(values, topic=writer.topic), said)), is_right)
 
