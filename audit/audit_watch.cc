@@ -36,6 +36,9 @@ std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
     if (is_unknown && item.kind == ItemKind::kTopic) unknown_topics.insert(item.name);
     if (old != before.end() && is_unknown && old->second.verdict() == Verdict::kShort) {
       troubles_.push_back(old->second);
+    } else if (old != before.end() && item.fails && !is_confirmed && old->second.verdict() == Verdict::kUnknown) {
+      troubles_.push_back(old->second);
+      has_suspects_ = true;
     } else if (item.fails && (old != before.end() || is_confirmed)) {
       troubles_.push_back(item);
       if (old == before.end() || old->second.cause != item.cause) added.push_back(item);

@@ -21,7 +21,8 @@ constexpr int kRefreshesToFixSettings = 6;
 // Returns whether the report has a finding that the mirror fixes by itself, and that is no trouble yet.
 bool AwaitsFix(const AuditReport& report, const AuditFindings& known) {
   std::set<std::string> troubles;
-  for (const AuditItem& item : known.troubles()) troubles.insert(item.Label());
+  for (const AuditItem& item : known.troubles())
+    if (item.verdict() != Verdict::kUnknown) troubles.insert(item.Label());
   return std::ranges::any_of(report.items, [&troubles](const AuditItem& item) {
     return item.fails && IsFixedWithSettings(item.cause) && !troubles.contains(item.Label());
   });

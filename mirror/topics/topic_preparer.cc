@@ -213,7 +213,10 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
     has_settings_.insert(topic);
     origins_.NoteGivenSettings(topic, std::move(settings));
   }
-  if (!synced.ok() && IsRetriable(synced)) co_return synced;
+  if (!synced.ok() && IsRetriable(synced)) {
+    if (settings_are_due) CompareSettingsSoon();
+    co_return synced;
+  }
   bool all_are_described = true;
   for (const auto& [from, to] : may_change) {
     if (has_settings_.contains(to) || !settings_.AwaitsDescription(to)) {

@@ -278,7 +278,7 @@ TEST(AuditFindings, TwoAuditsMakeATroubleThatOnlyProofEnds) {
   EXPECT_EQ(TroublesAfter("sssw"), "-ss-");
   EXPECT_EQ(TroublesAfter("ssppttsw"), "-ssssss-");
   EXPECT_EQ(TroublesAfter("pswpssw"), "-----s-");
-  EXPECT_EQ(TroublesAfter("ttwppsw"), "-u--us-");
+  EXPECT_EQ(TroublesAfter("ttwppswppss"), "-u--uu--uus");
 }
 
 }  // namespace
