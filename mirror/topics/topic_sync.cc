@@ -20,6 +20,10 @@ constexpr size_t kTopicsNamed = 3;
 // The controller knows new partitions before the broker that gives the metadata.
 constexpr std::chrono::seconds kMetadataLagMax{60};
 
+absl::Status AsRefusal(absl::string_view text, bool may_pass) {
+  return may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+}
+
 TopicFilter FilterOf(const MirrorConfig& config) { return {config.topics, config.exclude}; }
 
 }  // namespace
@@ -65,7 +69,7 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
       if (error == KafkaError::kNone) OnCreated(topic);
       if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists) {
         changed = true;
-        refused_.erase(topic.name);
+        ForgetRefusal(topic.name);
       } else {
         Refused(topic.name, "to create topic", error, why);
         if (error == KafkaError::kThrottlingQuotaExceeded && !defaults_while_throttled_)
@@ -92,11 +96,9 @@ absl::StatusOr<std::vector<CreatableTopic>> TopicSync::PlanCreations(
     const std::string& from = result.resource_name;
     if (!source_.metadata().topics.contains(from) || !topics.contains(from)) continue;
     if (result.error_code != KafkaError::kNone) {
-      ReportOnce(topics.at(from),
-                 WithKafkaError(absl::FailedPreconditionError(absl::StrCat(
-                                    "topic ", from, " is not created at the target: the source refuses to describe ",
-                                    "its settings: ", KafkaErrorName(result.error_code))),
-                                result.error_code));
+      const std::string text = absl::StrCat("topic ", from, " is not created at the target: the source refuses to ",
+                                            "describe its settings: ", KafkaErrorName(result.error_code));
+      ReportOnce(topics.at(from), WithKafkaError(AsRefusal(text, IsRetriable(result.error_code)), result.error_code));
       continue;
     }
     CreatableTopic& topic = wanted.emplace_back(CreationOf(from, topics.at(from)));
@@ -122,7 +124,7 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
     if (count_there < count) {
       grown.push_back({.name = to, .count = static_cast<int32_t>(count)});
     } else {
-      refused_.erase(to);
+      ForgetRefusal(to);
       maybe_grown_.erase(to);
     }
     if (count > 0 && count_there > count && with_more_partitions_.insert(to).second)
@@ -135,7 +137,7 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
   for (const CreatePartitionsTopicResult& result : results) {
     if (result.error_code == KafkaError::kNone) {
       changed = true;
-      refused_.erase(result.name);
+      ForgetRefusal(result.name);
       notice_({.text = absl::StrCat("added partitions to topic ", result.name, " at the target")});
       continue;
     }
@@ -159,7 +161,22 @@ void TopicSync::Refused(const std::string& topic, absl::string_view what, KafkaE
                         const std::optional<std::string>& why) {
   if (error == KafkaError::kThrottlingQuotaExceeded) return ReportQuota();
   const std::string text = absl::StrCat("the target refuses ", what, " ", topic, ": ", WordsOfRefusal(error, why));
-  ReportOnce(topic, IsRetriable(error) ? absl::UnavailableError(text) : absl::FailedPreconditionError(text));
+  const bool lacks_broker = error == KafkaError::kInvalidReplicationFactor;
+  ReportOnce(topic, AsRefusal(text, IsRetriable(error) || (lacks_broker && MayAwaitBroker(topic))));
+}
+
+bool TopicSync::MayAwaitBroker(const std::string& topic) {
+  // The metadata lists a broker during its controlled shutdown, but the controller no longer counts it.
+  if (std::ssize(target_.metadata().brokers) < std::max<int>(2, config_.replication_factor) &&
+      !lacks_broker_.contains(topic))
+    return false;
+  const auto now = std::chrono::steady_clock::now();
+  return now - lacks_broker_.try_emplace(topic, now).first->second < kMetadataLagMax;
+}
+
+void TopicSync::ForgetRefusal(const std::string& topic) {
+  refused_.erase(topic);
+  lacks_broker_.erase(topic);
 }
 
 void TopicSync::ReportQuota() {
