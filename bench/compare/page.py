@@ -67,8 +67,9 @@ def machine() -> str:
 
 def prepare(options: argparse.Namespace) -> tuple[str, dict[str, str]]:
     """Returns what the page says about the measurement, and the variables of the runs."""
-    if options.program and not (options.program.is_file() and os.access(options.program, os.X_OK)):
-        raise SystemExit(f"scripts/compare page: {options.program} is not a program")
+    for path in (options.program, os.environ.get("COMPARE_BARE_COPY")):
+        if path is not None and not (os.path.isfile(path) and os.access(path, os.X_OK)):
+            raise SystemExit(f"scripts/compare page: {path} is not a program")
     if not options.program and (options.commit or options.flags):
         raise SystemExit("scripts/compare page: --commit and --flags describe a --program")
     if options.program and not options.trial and not (options.commit and options.flags):
@@ -153,7 +154,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("runs", nargs="*", metavar="RUN", help="measure only these (default: all)")
     parser.add_argument("--resume", action="store_true", help="measure only the runs that have no result with this commit, flags and machine")
     parser.add_argument("--build-only", action="store_true", help="build the program, and measure nothing")
-    parser.add_argument("--program", type=pathlib.Path, help="measure this program instead of building one")
+    parser.add_argument("--program", type=pathlib.Path,
+                        help="measure this program instead of building one; bare_copy is still built, unless COMPARE_BARE_COPY names it")
     parser.add_argument("--commit", help="from which --program was built")
     parser.add_argument("--flags", help="with which --program was compiled, as in --flags='-O2 -DNDEBUG'")
     parser.add_argument("--trial", action="store_true",
