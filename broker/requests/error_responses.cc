@@ -1,5 +1,7 @@
 #include "broker/requests/error_responses.h"
 
+#include "broker/requests/marker_results.h"
+
 namespace slipstream {
 namespace {
 
@@ -141,6 +143,7 @@ void RespondWithError(const WriteTxnMarkersRequest& request, KafkaError error, W
       for (const int32_t partition : topic.partition_indexes) of_topic.partitions.push_back({partition, error});
     }
   }
+  JoinResultsByProducer(response);
 }
 
 }  // namespace slipstream

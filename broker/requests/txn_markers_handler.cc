@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/requests/marker_results.h"
 #include "log/record_batch_writer.h"
 
 namespace slipstream {
@@ -139,6 +140,7 @@ asio::awaitable<void> HandleWriteTxnMarkers(const WriteTxnMarkersRequest& reques
   }
   std::erase_if(written, [](const WrittenMarker& marker) { return marker.answer->error_code != KafkaError::kNone; });
   co_await WaitForHighWatermark(written, kReplicationMax, delayed, client);
+  JoinResultsByProducer(response);
 }
 
 }  // namespace slipstream

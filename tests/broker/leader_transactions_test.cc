@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "broker/requests/error_responses.h"
 #include "broker/requests/txn_markers_handler.h"
 #include "broker/transactions.h"
 #include "tests/broker/leader_fixture.h"
@@ -115,6 +116,22 @@ TEST_F(LeaderTransactionsTest, CodesOfTheCoordinatorAreOnesThatProducersKnow) {
     EXPECT_EQ(Produce(0, version), expected) << KafkaErrorName(answer) << " in version " << version;
   }
   EXPECT_EQ(log().log_end_offset(), Offset{0});
+}
+
+// Kafka's coordinator reads one result for each producer, and ends no transaction whose partitions it misses there.
+TEST_F(LeaderTransactionsTest, MarkersOfOneProducerShareOneResult) {
+  Create("u");
+  WriteTxnMarkersRequest request{.markers = {Marker(true), Marker(true), Marker(true)}};
+  request.markers[1].producer_id = kProducer + 1;
+  request.markers[2].topics = {{.name = "u", .partition_indexes = {0}}};
+  const auto results_with = [](KafkaError error) {
+    const WrittenTxnMarkerTopic first{"t", {{0, error}}}, second{"u", {{0, error}}};
+    return std::vector<WrittenTxnMarker>{{kProducer, {first, second}}, {kProducer + 1, {first}}};
+  };
+  EXPECT_EQ(Call(request, 2)->markers, results_with(KafkaError::kNone));
+  WriteTxnMarkersResponse refused;
+  RespondWithError(request, KafkaError::kNotLeaderOrFollower, refused);
+  EXPECT_EQ(refused.markers, results_with(KafkaError::kNotLeaderOrFollower));
 }
 
 // Nothing would ever end the transaction of these records.
