@@ -20,7 +20,7 @@ TEST(FetcherConfig, ErrorsNameFieldAndValue) {
               AllOf(HasSubstr("num.replica.fetchers"), HasSubstr("65"), HasSubstr("64")));
 }
 
-// What happened: the error of a pause within its own bounds named another setting only, which nobody had set.
+// Each pause is within its own bounds, so the error must name both: the user may have set only one of them.
 TEST(FetcherConfig, PausesThatDoNotFitEachOtherAreBothNamed) {
   FetcherConfig config;
   config.replica_fetch_backoff = std::chrono::minutes(2);

@@ -424,8 +424,8 @@ TEST_F(FetcherManagerTest, Fm16_Fm17_ADeadThreadIsReplacedWithItsPartitions) {
   EXPECT_EQ(manager_->dead_thread_count(), 0u);
 }
 
-// What happened: the lane was destroyed with the fetch still counted as under way, which its own check took for a
-// mistake.
+// A fetch that throws no longer counts as under way. Otherwise the lane's own check fails when the lane is destroyed,
+// and that ends the process.
 TEST_F(FetcherManagerTest, Fm16_AnExceptionInAFetchEndsTheThreadAndNotTheProcess) {
   Make();
   board_.throws_to_come = 1;

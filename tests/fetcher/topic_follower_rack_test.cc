@@ -49,7 +49,7 @@ class NamesANearReplica final : public Cluster {
   BlockingIoQueue queue_;
 };
 
-// What happened: the leader was asked again with the rack, named the same replica, and no record was ever copied.
+// Asked again with the rack, the leader would name the same replica, and no record would ever be copied.
 TEST_F(FollowerFixture, TheLeaderIsReadWhenTheReplicaThatItNamesCannotBeReached) {
   follow_.client.client_rack = "north";
   follow_.fetcher.replica_fetch_backoff = std::chrono::milliseconds(1);

@@ -52,7 +52,7 @@ TEST_F(TopicFollowerTest, ALeaderThatRestartsIsToldLostOnceAndBackOnce) {
                                  HasSubstr(absl::StrCat("leader 1 is back: broker 127.0.0.1:", port_))));
 }
 
-// What happened: a copy that was far behind had a lag of 0 from the moment its leader was lost.
+// The lag counts from the last known high watermark. A lag of 0 would hide that the copy is far behind.
 TEST_F(TopicFollowerTest, TheLagStaysWhenTheLeaderIsLost) {
   constexpr int kBatches = 300;
   HostedPartition& source = *Create("t").Find(0);
@@ -76,7 +76,7 @@ TEST_F(TopicFollowerTest, TheLagStaysWhenTheLeaderIsLost) {
   StopFollowing();
 }
 
-// What happened: a stop waited until the logs of all partitions were made, tens of seconds with many on a slow disk.
+// Creating the logs of many partitions can take tens of seconds on a slow disk. A stop must not wait for that.
 TEST_F(TopicFollowerTest, AStopIsHeardWhileManyNewLogsAreMade) {
   constexpr size_t kMany = 1001;
   Create("t", kMany);
@@ -88,7 +88,7 @@ TEST_F(TopicFollowerTest, AStopIsHeardWhileManyNewLogsAreMade) {
   EXPECT_EQ(copies_->Close(), absl::OkStatus());
 }
 
-// What happened: a stop waited for the connection to a peer that takes connections and says nothing.
+// A peer can accept a connection and never respond, so a stop must cancel connections that are still opening.
 TEST_F(TopicFollowerTest, Rel22_AStopDoesNotWaitForALeaderThatIsSilent) {
   Create("t");
   Serve();
@@ -106,8 +106,8 @@ TEST_F(TopicFollowerTest, Rel22_AStopDoesNotWaitForALeaderThatIsSilent) {
   io_.poll();
 }
 
-// What happened: checkpoints spoke of a partition from the moment it was assigned, and said 0 until its fetcher had
-// published what the log held.
+// Checkpoints include a partition from the moment it is assigned. Until its fetcher publishes offsets, they must have
+// those of the log, not 0.
 TEST_F(TopicFollowerTest, Log052_CheckpointsSayWhatALogHoldsBeforeItsFetcherHasBegun) {
   Append(*Create("t").Find(0), 3);
   Serve();
@@ -209,7 +209,7 @@ TEST_F(FailingDiskTest, AFullDiskEndsARunThatHasAnEnd) {
   EXPECT_TRUE(absl::IsResourceExhausted(*ended_)) << *ended_;
 }
 
-// What happened: a partition that was new to the copy ended the copying of all others while a log dir was offline.
+// A new partition may already have a copy in the offline log dir, so it fails. The others are still copied.
 TEST_F(FailingDiskTest, Log143_Inv23_TheOtherDirectoriesRunOnWithWhatIsNew) {
   copy_dirs_ = {copy_.path() / "a", copy_.path() / "b"};
   follow_.topics = {"t.*"};
@@ -241,7 +241,7 @@ TEST_F(FailingDiskTest, Log143_Inv23_TheOtherDirectoriesRunOnWithWhatIsNew) {
     EXPECT_EQ(copies_->Find({"t", number})->log_end_offset(), Offset{4});
 }
 
-// What happened: the run waited for ever, as the partitions' directory was not spelled like the one that went offline.
+// The trailing slash of "a/" must not hide that a partition is in the offline log dir, or the run never ends.
 TEST_F(FailingDiskTest, Log143_ARunThatHasAnEndEndsWithoutWhatLiesOffline) {
   copy_dirs_ = {copy_.path() / "a/", copy_.path() / "b"};
   HostedTopic& topic = CreateAndServe(2);
@@ -255,7 +255,7 @@ TEST_F(FailingDiskTest, Log143_ARunThatHasAnEndEndsWithoutWhatLiesOffline) {
   EXPECT_FALSE(ended_.has_value());
 }
 
-// What happened: after segment.bytes was lowered, older batches stopped the copy for good.
+// After segment.bytes is lowered, older batches can be larger than a segment. They must not stop the copy.
 TEST_F(FailingDiskTest, Log71_ABatchAboveSegmentBytesIsCopied) {
   CreateAndServe(1);
   log_config_.segment_bytes = 50;
@@ -266,7 +266,7 @@ TEST_F(FailingDiskTest, Log71_ABatchAboveSegmentBytesIsCopied) {
   EXPECT_GT(std::filesystem::file_size(copy_dirs_[0] / "t-0" / "00000000000000000000.log"), 50u);
 }
 
-// What happened: with its only directory offline, the follower tried for ever and said nothing of it.
+// With its only log dir offline the follower can copy nothing, so it ends with an error that names the cause.
 TEST_F(FailingDiskTest, Log143_WithoutADirectoryThatIsOnlineItEnds) {
   HostedTopic& topic = CreateAndServe(1);
   Follow(/*until_caught_up=*/false);

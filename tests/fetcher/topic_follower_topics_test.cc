@@ -84,7 +84,7 @@ TEST_F(FollowedTopicsTest, Rel14_ATopicThatIsDeletedLeavesTheOthersTheirThread) 
   EXPECT_EQ(copies_->Find({"t2", 0})->log_end_offset(), Offset{3});
 }
 
-// What happened: a run until caught up left out what was deleted half-copied, and ended as if all were well.
+// The copy of that topic is incomplete, so a run until caught up must report a gap instead of success.
 TEST_F(FollowedTopicsTest, ATopicThatIsDeletedBeforeItWasCopiedFailsARunThatHasAnEnd) {
   follow_.fetcher.clock = &HastyClock::Get();
   ByteRateLimit rate(1, HastyClock::Get().Now());
@@ -138,7 +138,7 @@ TEST_F(FollowedTopicsTest, Inv16_Pf31_ATopicThatWasCreatedAgainStopsAndTheOthers
   EXPECT_EQ(copies_->Find({"t2", 1}), nullptr) << "no leader starts from two topics under one name";
 }
 
-// What happened: what the new topic has no partition for stayed, and no leader started from the copy.
+// The extra partitions of the old topic must go too, because a leader cannot start from a copy that has them.
 TEST_F(FollowedTopicsTest, Inv16_NothingIsLeftOfATopicThatWasCreatedAgainWithFewerPartitions) {
   for (const GapPolicy policy : {GapPolicy::kRestart, GapPolicy::kSetAside}) {
     follow_.fetcher.gap_policy = policy;
@@ -173,8 +173,8 @@ TEST_F(FollowedTopicsTest, Inv16_NothingIsLeftOfATopicThatWasCreatedAgainWithFew
   }
 }
 
-// What happened: a cluster that took over the leader's address had a topic of that name, and the copy was dropped for
-// it.
+// Another cluster can take over the leader's address and have a topic of the same name. That is not a recreated topic,
+// so the copy must stay.
 TEST_F(FollowedTopicsTest, Inv16_AnotherClusterAtTheSameAddressChangesNothing) {
   follow_.fetcher.gap_policy = GapPolicy::kRestart;
   FollowTwoTopics();
@@ -206,7 +206,7 @@ TEST_F(FollowedTopicsTest, Inv16_AnotherClusterAtTheSameAddressChangesNothing) {
   EXPECT_EQ(copies_->Find({"t2", 0})->log_end_offset(), Offset{7});
 }
 
-// What happened: one answer of a broker that was behind named the topic of before, and the copy of the new one went.
+// A broker with stale metadata can still name the id of an earlier topic, so one such response proves nothing.
 TEST_F(FollowedTopicsTest, Inv16_OneAnswerThatNamesAnotherTopicDropsNoCopy) {
   follow_.fetcher.gap_policy = GapPolicy::kRestart;
   FollowTwoTopics();

@@ -136,7 +136,7 @@ TEST_F(TroubledPartitionTest, ACopyBehindAGapIsSetAsideWhereThatIsAskedFor) {
   EXPECT_EQ((*old)->Find({"t2", 0})->log_end_offset(), Offset{3});
 }
 
-// What happened: the topic counted as deleted, and disappeared from the status.
+// A topic that is hidden by a missing permission still exists, so it stays in the status.
 TEST_F(TroubledPartitionTest, ATopicThatTheClientMayNoLongerSeeIsNotDeleted) {
   for (const char* name : {"t1", "t2"}) Append(*Create(name).Find(0), 3);
   Serve();

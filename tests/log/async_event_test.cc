@@ -20,7 +20,7 @@ asio::awaitable<void> WaitFor(AsyncEvent& event, const bool& condition, int& wak
   }
 }
 
-// What happened: each Wait set the timer anew, which woke the other waiter, which waited again, and so on for ever.
+// One waiter's Wait must not wake the other, or the two wake each other in an endless loop.
 TEST(AsyncEvent, TwoWaitersSleepUntilTheyAreNotified) {
   asio::io_context io;
   AsyncEvent event(io.get_executor());

@@ -128,7 +128,7 @@ TEST_F(DirectAppenderTest, Log72_GrowsAheadButNotBeyondTheBoundForItsOwnSake) {
   EXPECT_EQ(*file_->Size(), kSizeMax + kSizeMax / 2 + file_->PrepareDirect()->file);
 }
 
-// What happened: 3,000 partitions of 136 KB each filled a disk of 77 GB.
+// Preallocation is proportional to the content. Otherwise 3,000 partitions of 136 KB each can fill a 77 GB disk.
 TEST_F(DirectAppenderTest, Log72_ASmallFileGrowsToTwiceItsContent) {
   ASSERT_TRUE(Append(queue_, 8192, 0).ok());
   EXPECT_EQ(*file_->Size(), 8192u);
@@ -138,7 +138,7 @@ TEST_F(DirectAppenderTest, Log72_ASmallFileGrowsToTwiceItsContent) {
   ExpectZerosBehind();
 }
 
-// What happened: grown ahead to a whole block it was of 2^31 bytes, which no start opens.
+// Rounded up to a whole block, the file would have 2^31 bytes, and no start opens a segment of that size.
 TEST_F(DirectAppenderTest, Log72_TheLargestLogIsNotGrownBeyondWhatALogMayBe) {
   constexpr uint64_t kLargest = (uint64_t{1} << 31) - 1, kEnd = kLargest - (8 << 20) - 1000;
   std::filesystem::resize_file(file_->path(), kEnd);

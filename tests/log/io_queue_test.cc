@@ -104,7 +104,7 @@ TEST_P(IoQueueTest, BlockingWorkRunsOnAnotherThread) {
   EXPECT_NE(there, here);
 }
 
-// What happened: where io_uring is refused, as in Docker, the thread that serves clients did all of this itself.
+// Where io_uring is refused, as in Docker, this queue keeps file operations off the thread that serves clients.
 TEST(ThreadedIoQueueTest, NoOperationOnAFileHoldsUpItsCaller) {
   const std::thread::id here = std::this_thread::get_id();
   std::atomic<int> elsewhere = 0;
@@ -159,7 +159,7 @@ absl::Status WorkWithoutAFreeThread(const MakeQueue& make_queue, File& file) {
   return *result;
 }
 
-// What happened: the kernel answered ECANCELED, and the log dir went offline.
+// At the limit of threads the kernel can return ECANCELED. That is no disk fault and must not take a log dir offline.
 TEST_P(IoQueueTest, WithoutAFreeThreadTheWorkIsDoneAllTheSame) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");  // a new process, without the threads of other tests
   const std::unique_ptr<File> file = Create("a");

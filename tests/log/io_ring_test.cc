@@ -129,7 +129,7 @@ TEST_F(IoRingTest, ARemovedFileIsGoneAndWhatIsNotThereIsNoError) {
   EXPECT_THAT(std::string(refused.message()), ::testing::HasSubstr("directory"));
 }
 
-// What happened: liburing 2.6 and newer leave flags as they are, so large writes failed or landed at the file's end.
+// liburing 2.6 and newer do not reset the flags. Stale flags make large writes fail or land at the end of the file.
 TEST(RingRequestTest, ARequestIsClearedWhateverWasInItsMemory) {
   static_assert(!std::is_convertible_v<io_uring_sqe, RingRequest>, "no other request can be queued");
   alignas(RingRequest) std::array<unsigned char, sizeof(RingRequest)> memory;
@@ -139,7 +139,7 @@ TEST(RingRequestTest, ARequestIsClearedWhateverWasInItsMemory) {
   EXPECT_THAT(memory, ::testing::Each(0));
 }
 
-// What happened: a thread that failed to start ran its io_context once more, and the ring's loop began without a ring.
+// A thread that fails to start runs its io_context once more. The ring's loop must not begin then without a ring.
 TEST_F(IoRingTest, ARingMayGoBeforeItsContextRuns) {
   asio::io_context io;
   { ASSERT_TRUE(IoRing::Create(io).ok()); }
@@ -155,7 +155,7 @@ TEST_F(IoRingTest, ReplaceFileLeavesNoTemporaryBehind) {
   EXPECT_THAT(*SystemFileIo().List(directory_, false), ::testing::ElementsAre("checkpoint"));
 }
 
-// What happened: on a file system that does not list types, one ESTALE hid a segment, and the next one deleted it.
+// A failed stat, such as one with ESTALE, must not hide a segment: a segment that seems absent can be overwritten.
 TEST_F(IoRingTest, AFileThatCannotBeLookedAtIsNotGone) {
   std::filesystem::create_symlink("loop", directory_ / "loop");  // every look at it fails with ELOOP
   EXPECT_TRUE(SystemFileIo().Exists(directory_ / "loop"));

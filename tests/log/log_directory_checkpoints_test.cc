@@ -87,7 +87,7 @@ TEST_F(LogDirectoryTest, Log103_WhatIsCheckpointedForACutIsTrueOnBothSidesOfIt) 
   EXPECT_EQ(directory_->Find(kOrders)->log_end_offset(), Offset{4}) << "and not the log start of before";
 }
 
-// What happened: a log that was cut at its log start came back from a power cut ending at 0.
+// After a power cut only the checkpoint has the log start offset. Without it the log would end at 0.
 TEST_F(LogDirectoryTest, Inv18_ALogStartedAnewKeepsItsStartWhenItsOnlySegmentIsLost) {
   Open();
   PartitionLog& log = **directory_->GetOrCreate(kOrders, kTopicId);
@@ -145,7 +145,7 @@ TEST_F(LogDirectoryTest, Log51_MalformedCheckpointStopsTheStart) {
   EXPECT_TRUE(Has(".kafka_cleanshutdown"));
 }
 
-// A partition whose directory was removed, to copy it again, was trusted up to the offsets of its old checkpoints.
+// A partition's directory may be removed to copy it again. Its old checkpoints say nothing about the new log.
 TEST_F(LogDirectoryTest, Inv18_ALogMadeAnewIsNotVouchedForByCheckpointsOfBefore) {
   Open();
   Append(kOrders, 5);

@@ -47,7 +47,7 @@ TEST_F(LogDirectoryTest, Log54_WhatMetaPropertiesDoesNotNameIsAdded) {
                                                 HasSubstr("node.id=3\nversion=1\n")));
 }
 
-// What happened: the cluster refused a wrong node.id, and then the log dir refused the right one.
+// If the log dir stored a node.id that the cluster then refuses, it would refuse the correct one afterwards.
 TEST_F(LogDirectoryTest, Log54_ANodeThatMayBeRefusedLeavesNoTrace) {
   config_.node_id = 7;
   config_.identity_is_final = false;
@@ -121,7 +121,7 @@ TEST_F(LogDirectoryTest, ADirectoryWithoutPartitionsTakesTheClustersIdAndOneWith
   EXPECT_EQ(directory_->cluster_id(), "cluster-1");
 }
 
-// What happened: a disk that was formatted for a broker, and not used yet, was given another cluster's id.
+// A disk that is formatted for a broker belongs to that cluster even before it is used, so its cluster id stays.
 TEST_F(LogDirectoryTest, Log55_AnEmptyDirectoryOfAnotherClusterIsRefusedTooAndToldHowToGetIt) {
   config_.cluster_id = "cluster-1";
   Open();
@@ -132,8 +132,8 @@ TEST_F(LogDirectoryTest, Log55_AnEmptyDirectoryOfAnotherClusterIsRefusedTooAndTo
   EXPECT_THAT(Content("meta.properties"), HasSubstr("cluster.id=cluster-1"));
 }
 
-// What happened: any directory with subdirectories that look like partitions was taken, an identity invented for it,
-// and what its files held cut as a torn tail.
+// Any directory can have subdirectories that look like partitions. Without meta.properties it is refused, because
+// recovery would truncate its files as if they had a torn tail.
 TEST_F(LogDirectoryTest, Log54_PartitionsWithoutAnIdentityAreSomebodyElsesAndStayAsTheyAre) {
   MakeDirectory("photos-2019");
   std::ofstream(config_.log_dir / "photos-2019" / "00000000000000000000.log") << "no batch at all";
@@ -269,7 +269,7 @@ TEST_F(LogDirectoryTest, Log141_OneBadPartitionIsNamed) {
   EXPECT_THAT(std::string(opened.message()), HasSubstr("payments-4"));
 }
 
-// What happened: another partition's name stood in front of the path of the file that could not be read.
+// The error must not name any other partition than the one whose file cannot be read.
 TEST_F(LogDirectoryTest, Log141_ADiskThatFailsIsToldWithTheFileThatItFailedOn) {
   Open();
   for (const char* topic : {"first", "second", "third"}) Append({topic, 0}, 1);
@@ -378,7 +378,7 @@ TEST_F(LogDirectoryTest, Inv20_AFullDiskTakesNothingOffline) {
   EXPECT_TRUE(RunToEnd(directory_->Find(kOrders)->AppendAsFollower(queue_, batch, WriteHint::kCached)).ok());
 }
 
-// What happened: the file system's "file name too long" counted as a failed disk, and every log was offline.
+// The file system's "file name too long" is no disk failure, so the log dir and its other logs stay online.
 TEST_F(LogDirectoryTest, Log33_Inv23_ANameThatIsTooLongCostsItsPartitionOnly) {
   Open();
   const TopicPartition too_long{std::string(249, 't'), 2'147'483'647}, long_for_a_move{std::string(230, 't'), 0};
@@ -389,7 +389,7 @@ TEST_F(LogDirectoryTest, Log33_Inv23_ANameThatIsTooLongCostsItsPartitionOnly) {
   Append(long_for_a_move, 1);
 }
 
-// What happened: who locked a file that its last owner had removed meanwhile kept nobody out.
+// The previous owner can remove the file between our open and our lock. A lock on that file keeps nobody out.
 TEST_F(LogDirectoryTest, Log57_ALockFileThatIsRemovedWhileItIsOpenedIsNoLock) {
   FailingIo io;
   int opened = 0;

@@ -149,7 +149,7 @@ TEST_F(LogManagerTest, Log143_ADirectoryWhoseDiskFailsGoesOfflineAndTheOthersRun
   EXPECT_EQ(manager_->Find({"t", 1})->log_end_offset(), Offset{4});
 }
 
-// What happened: a directory that was moved away ended the copying into all others.
+// Writing the checkpoints succeeds although one log dir is gone, so that copying into the others continues.
 TEST_F(LogManagerTest, Log143_ADirectoryThatIsTakenAwayGoesOfflineAndTheOthersRunOn) {
   Open();
   for (int32_t i = 0; i < 3; ++i) Append(Make(i), 4);
@@ -181,7 +181,7 @@ TEST_F(LogManagerTest, Log57_ALockedDirectoryIsNoFailedDisk) {
   EXPECT_TRUE(absl::IsFailedPrecondition(LogManager::Open(SystemFileIo(), overlapping).status()));
 }
 
-// What happened: the others were dropped as a crash drops them, and had to be recovered by the next start.
+// The log dirs that did open are closed cleanly. Otherwise the next start would have to recover them.
 TEST_F(LogManagerTest, Log142_ARefusedStartCostsTheOthersNoCleanMark) {
   Open();
   Make(0);
@@ -194,8 +194,8 @@ TEST_F(LogManagerTest, Log142_ARefusedStartCostsTheOthersNoCleanMark) {
   EXPECT_TRUE(SystemFileIo().Exists(Dir("c") / ".kafka_cleanshutdown"));
 }
 
-// What happened: short of descriptors, its directory was made and its log was not. The next try made it in another log
-// dir, and the next start refused both.
+// Without free descriptors, a partition can get its directory but no log. The next attempt must use the same log dir,
+// because a start refuses a partition that is in two of them.
 TEST_F(LogManagerTest, Log36_APartitionWhoseLogCouldNotBeOpenedIsNotMadeASecondTime) {
   bool short_of_descriptors = true;
   io_.before_write = [&](const std::filesystem::path& path) {
@@ -217,7 +217,7 @@ TEST_F(LogManagerTest, Log36_APartitionWhoseLogCouldNotBeOpenedIsNotMadeASecondT
   Reopen();
 }
 
-// What happened: by chance either of them became the log.
+// The random part of the directory names must not decide which future log becomes the log.
 TEST_F(LogManagerTest, Pf33_OfTwoFutureLogsInOneDirectoryTheOneThatHasMoreIsKept) {
   MoveAndCrash(5, "c");
   for (const char* unique : {"00000000000000000000000000000000", "ffffffffffffffffffffffffffffffff"})
@@ -269,7 +269,7 @@ TEST_F(LogManagerTest, Ad08_APromotedLogHasTheMarksOfTheFormerOne) {
   EXPECT_EQ(manager_->Find({"t", 0})->log_start_offset(), Offset{2});
 }
 
-// What happened: a move that failed between its two renames left the partition to be copied anew, beside what it had.
+// A move can fail between its two renames. The future log then has the records, so they need no second copy.
 TEST_F(LogManagerTest, Pf33_AFutureLogWithoutACurrentOneBecomesIt) {
   FailingIo io;
   auto opened = LogManager::Open(io, config_);
@@ -347,7 +347,7 @@ TEST_F(LogManagerTest, Pf33_DeletingAPartitionTakesItsFutureLogToo) {
   EXPECT_THAT(manager_->partitions(), IsEmpty());
 }
 
-// What happened: the one first in the list became the log, and what only the other had was gone.
+// The order of the log dirs must not decide, or the records that only the longer log has are lost.
 TEST_F(LogManagerTest, Pf33_OfTwoFutureLogsTheOneThatHasMoreIsFinished) {
   MoveAndCrash(5, "c");
   // As a disk that failed leaves a move that was given up.
@@ -363,7 +363,7 @@ TEST_F(LogManagerTest, Pf33_OfTwoFutureLogsTheOneThatHasMoreIsFinished) {
   EXPECT_EQ(manager_->FindFuture({"t", 0}), nullptr);
 }
 
-// What happened: the new disk was named first, and the others were refused for not being of its cluster.
+// A new log dir takes the cluster id of the others even if it is listed first. Otherwise they would be refused.
 TEST_F(LogManagerTest, Log55_ANewDirectoryJoinsTheOthersWhereverItStands) {
   config_.log_dirs = {Dir("b")};
   Open();
@@ -375,7 +375,7 @@ TEST_F(LogManagerTest, Log55_ANewDirectoryJoinsTheOthersWhereverItStands) {
   EXPECT_EQ(manager_->cluster_id(), cluster);
 }
 
-// What happened: the first directory had the wrong id before the second one refused it, and no start could go on.
+// All log dirs are checked before any is written. With different cluster ids in them, no start would succeed.
 TEST_F(LogManagerTest, Log55_AClusterThatOneDirectoryRefusesChangesNone) {
   Open();
   Make(0);

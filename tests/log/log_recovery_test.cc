@@ -441,8 +441,8 @@ TEST_F(LogRecoveryTest, Rel07_EpochFileOlderThanTheLogIsRebuilt) {
   }
 }
 
-// What happened: the log start rose, the epochs were cut there and durable, and a power cut took the log start back;
-// the batches below told of no epoch, since only the segment's first batch was looked at, which the log start left out.
+// A power cut can undo a rise of the log start offset after the epoch file was durably trimmed to it. Recovery must
+// rebuild the epochs of the batches below, even if the log start offset lies after the segment's first batch.
 TEST_F(LogRecoveryTest, Rel07_Inv07_EpochsCutAtALogStartThatIsLostAreRebuilt) {
   Fill(8);
   { std::ofstream(dir_.path() / "leader-epoch-checkpoint", std::ios::trunc) << "0\n2\n1 5\n2 6\n"; }

@@ -58,7 +58,7 @@ TEST_F(ManyEpochsTest, AppendingAndTruncatingWriteTheEpochFileOnce) {
   EXPECT_EQ(log_->epochs().entries().size(), size_t{kEpochs / 2});
 }
 
-// What happened: the file was written, and synced, for each epoch that recovery met.
+// Each write of the epoch file costs an fsync, so recovery must not write it for each epoch that it finds.
 TEST_F(ManyEpochsTest, Log138_TheFlushAfterARecoveryWritesTheEpochFileOnce) {
   Open({.clean = true});
   Append(0, kEpochs);

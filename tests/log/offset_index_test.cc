@@ -111,7 +111,7 @@ TEST_F(OffsetIndexTest, Log135_PartialLastEntryIsIgnoredAndOverwritten) {
   EXPECT_EQ(std::filesystem::file_size(path()), 8u);
 }
 
-// What happened: the last entry was still told after a cut that the file refused, and a look-up ended the process.
+// The index must not return a truncated entry even if the file still has it: a look-up would end the process.
 TEST_F(OffsetIndexTest, Log94_ACutThatTheDiskRefusesForgetsTheLastEntryToo) {
   MemoryIo io;
   OffsetIndex index(io, directory_, kBase, kRoomy);

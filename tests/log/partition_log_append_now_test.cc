@@ -113,7 +113,7 @@ TEST_F(AppendNowTest, Log72_ATornWriteLeavesNothingAndIsMadeAgain) {
   EXPECT_EQ(std::filesystem::file_size(dir_.path() / "t-0" / "00000000000000000000.log"), log_->size_bytes());
 }
 
-// What happened: the thread that took over after an exception found half an append, and the process ended.
+// The thread that takes over after an exception must find a failed log. Half an append would end the process.
 TEST_F(AppendNowTest, Fm16_AnExceptionInTheMiddleFailsTheLogAndNothingElse) {
   const std::vector<std::byte> batch = MakeBatch({});
   queue_.before_write = [] { throw std::bad_alloc(); };

@@ -34,8 +34,8 @@ TEST_F(CompactionTest, Log158_OfEachKeyTheNewestRecordIsLeftAtItsOffset) {
   EXPECT_EQ(t_.log().log_end_offset(), end);
 }
 
-// What happened: KafkaJS and kafka-go go on behind the last record that they got. A response with an empty batch alone,
-// which stands at the end of each cleaned group of segments, let them ask for the same offset for ever.
+// KafkaJS and kafka-go resume after the last record that they received. Each cleaned group of segments ends in an empty
+// batch, and a response with only that batch makes them request the same offset forever.
 TEST_F(CompactionTest, Log149_AConsumerThatGoesOnBehindTheLastRecordReadsAll) {
   for (int i = 0; i < 100; ++i) t_.Put(i % 10 < 4 ? absl::StrCat("u", i) : "k", std::string(60, 'v'));
   t_.Seal();

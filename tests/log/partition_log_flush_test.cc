@@ -110,7 +110,7 @@ TEST_F(FlushTest, Inv19_GroupCommitOneFsyncInFlightTheOthersRideTheNext) {
   EXPECT_EQ(queue_.begun, 2) << "two flushes of the .log: the indexes have no new entry";
 }
 
-// What happened: the thread, with all that it fetches, stood still until the directory was on the disk.
+// The fsync of the directory goes through the queue too, so the thread can fetch while it waits for the disk.
 TEST_F(FlushTest, Inv23_TheNamesOfWhatIsFlushedAreSyncedLastAndNobodyStandsStillForThem) {
   std::optional<absl::Status> flushed;
   ASSERT_TRUE(log_->TruncateFullyAndStartAt(Offset{7}).ok());
@@ -221,8 +221,8 @@ TEST_F(FlushTest, AFlushLeavesNoClosedSegmentOpenButTheOneReadLast) {
   EXPECT_THAT(open, testing::UnorderedElementsAre("00000000000000000004.log", "00000000000000000005.log"));
 }
 
-// What happened: a bulk roll waited for no fsync, as a flush of the same file was under way, and took its word before
-// it had any.
+// A flush, such as that of a bulk roll, may share an fsync of the same file that is under way. It must then wait for
+// that fsync, because the records are not durable before it ends.
 TEST_F(FlushTest, Inv19_AFlushThatFindsAnotherUnderWayEndsAfterIt) {
   std::optional<absl::Status> first, second;
   Append();
@@ -236,7 +236,7 @@ TEST_F(FlushTest, Inv19_AFlushThatFindsAnotherUnderWayEndsAfterIt) {
   EXPECT_EQ(queue_.begun, 1);
 }
 
-// What happened: a stop synced four files of each partition, whether anybody had written to it or not.
+// Otherwise a stop syncs four files of every partition, even of those that have not changed.
 TEST_F(FlushTest, Log142_AStopTouchesNoFileThatNobodyWroteToSinceACleanStart) {
   Append();
   ASSERT_TRUE(log_->Close().ok());

@@ -115,7 +115,7 @@ TEST_F(PartitionLogProducersTest, Log122_Log151_ReadersAreToldTheAbortedTransact
   EXPECT_THAT(Aborted(13), IsEmpty());
 }
 
-// What happened: the log failed, and its partition stood still until the program was started again.
+// A full disk must not fail the log, or the partition would stall until the program is restarted.
 TEST_F(PartitionLogProducersTest, Log62_Log121_AnAbortOnAFullDiskIsNotedWhenThereIsRoom) {
   log_.reset();
   FailingIo io;

@@ -130,7 +130,7 @@ TEST_F(RetentionTest, Log109_WhenAllGoAnEmptySegmentFollowsAndTheEndStays) {
   EXPECT_EQ(log_->log_end_offset(), Offset{7});
 }
 
-// What would happen: the old segment grew past the empty one, and the next start took the log to end there.
+// Otherwise the old segment grows past the empty one, and the next start takes the log to end at the empty one.
 TEST_F(RetentionTest, Log109_ASegmentWithoutItsIndexIsNotLeftBehind) {
   config_.retention_ms = std::chrono::milliseconds(1);
   config_.segment_bytes = 1 << 20;
@@ -281,7 +281,7 @@ TEST_F(RetentionTest, Log105_Log192_WhatCouldNotGoWhenTheLogStartRoseGoesWithThe
   EXPECT_THAT(Files(".log"), UnorderedElementsAre("00000000000000000003.log", "00000000000000000004.log"));
 }
 
-// What happened: the epoch file could not be written, so nothing was deleted, and the disk stayed full.
+// Segments are deleted even if the epoch file cannot be written. Otherwise a full disk would stay full.
 TEST_F(RetentionTest, Log105_AFullDiskIsMadeEmptier) {
   Restart();
   ASSERT_GT(log_->segment_count(), 2u);
@@ -300,7 +300,7 @@ TEST_F(RetentionTest, AStopRemovesWhatWasDeleted) {
   EXPECT_THAT(Files(".deleted"), IsEmpty());
 }
 
-// What happened: thousands of partitions that had a record once kept three descriptors each for ever.
+// An open log holds three descriptors, which is too many to keep for each of thousands of quiet partitions.
 TEST_F(RetentionTest, ALogThatDidNotGrowBetweenTwoMaintenancesHasNoFileOpen) {
   ASSERT_TRUE(RunToEnd(log_->Flush(queue_)).ok());            // as is due behind a roll
   const LogSlice old = *log_->Read(Offset{1}, Offset{2}, 1);  // keeps its own handle
@@ -320,7 +320,7 @@ TEST_F(RetentionTest, ALogThatDidNotGrowBetweenTwoMaintenancesHasNoFileOpen) {
   EXPECT_EQ(log_->log_end_offset(), Offset{6});
 }
 
-// What happened: a time index that a crash had filled with zeros made a new segment look like one of 1970.
+// A crash can fill a time index with zeros, which makes a new segment look like one from 1970.
 TEST_F(RetentionTest, Log107_AWrongTimeIndexDeletesNothing) {
   config_.retention_ms = std::chrono::milliseconds(10'000);
   std::vector<std::byte> earlier;

@@ -335,7 +335,7 @@ TEST_F(PartitionLogTest, Log96_Log144_CloseLeavesTrimmedIndexesWithTheFinalEntry
   EXPECT_EQ(ReadBigEndian<int32_t>(bytes, 8), 19);
 }
 
-// What happened: the disk had hidden a segment when the log was opened, and the next roll to its offset deleted it.
+// A faulty disk can hide a segment while the log is opened. A later roll to its offset must not delete it.
 TEST_F(PartitionLogTest, ARollLeavesASegmentThatItDoesNotKnow) {
   ASSERT_TRUE(Append({.record_count = 3}).ok());
   const std::filesystem::path hidden = directory() / SegmentFileName(Offset{3}, kLogSuffix);

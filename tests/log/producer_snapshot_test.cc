@@ -136,7 +136,7 @@ TEST_F(ProducerSnapshotFilesTest, Log45_ALongerOneIsReplacedWhole) {
   EXPECT_EQ(Loaded(100), 100);
 }
 
-// What happened: above 64 MiB they were written, and never read again.
+// A snapshot that can be written must also be readable, even if it is larger than 64 MiB.
 TEST_F(ProducerSnapshotFilesTest, Log45_OneOfMillionsOfProducersIsReadToo) {
   constexpr int64_t kSampleProducers = 1'500'000;
   ProducerStateTable table;

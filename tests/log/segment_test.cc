@@ -232,8 +232,8 @@ TEST_F(SegmentTest, Rel45_ScrambledIndexIsRebuiltAndReadsAreRight) {
   }
 }
 
-// What happened: the index was rebuilt under the append, which then took the length from before itself for the
-// segment's: what it had written was overwritten by the next.
+// A rebuild of the index during an append would leave the segment with its size from before that append. The next
+// append would then overwrite the records just written.
 TEST_F(SegmentTest, Rel45_AScrambledIndexIsLeftAloneWhileAnAppendIsUnderWay) {
   config_.index_interval_bytes = 200;
   auto segment = Create(0);
@@ -308,7 +308,7 @@ TEST_F(SegmentTest, Log58_ReadersKeepTheFileOfARemovedSegment) {
   EXPECT_EQ(read, run);
 }
 
-// What happened: a flipped bit in the last entry had every later batch refused.
+// Otherwise one flipped bit in the last index entry makes the segment refuse every later batch.
 TEST_F(SegmentTest, Rel45_AnIndexThatPointsBehindTheEndIsMadeAnewBeforeAnAppend) {
   config_.index_interval_bytes = 0;
   auto segment = Create(0);

@@ -85,7 +85,7 @@ TEST_F(TimeIndexTest, Log99_TruncationDropsEntriesAtOrAbove) {
   EXPECT_EQ(*index.LastEntry(), Entry(-1, 1000));
 }
 
-// What happened: after a cut that the file refused, an entry with the time of the last one before it was left out.
+// If the index remembered the truncated entry, it would leave out a new entry with the same timestamp.
 TEST_F(TimeIndexTest, Log94_ACutThatTheDiskRefusesForgetsTheLastEntryToo) {
   MemoryIo io;
   TimeIndex index(io, directory_, kTimeBase, 10 << 20);

@@ -58,7 +58,7 @@ absl::Status RunToEndOn(asio::io_context& io, asio::awaitable<absl::Status> work
   return *std::move(ended);
 }
 
-// What happened: each address had the whole time to itself, so a list of silent ones held up a start for minutes.
+// If each address had the whole timeout to itself, a list of silent ones could hold up a start for minutes.
 TEST(ClusterClient, SilentAddressesShareTheTimeThatBootstrappingMayTake) {
   asio::io_context io;
   std::vector<Endpoint> silent;
@@ -136,7 +136,7 @@ class AnsweringBroker {
   asio::ip::tcp::acceptor acceptor_;
 };
 
-// What happened: a bad address in the list ended the start, though the next one was good.
+// One bad address in the list must not fail the start, because the next one may be good.
 TEST(ClusterClient, AnAddressThatMakesNoSenseEndsNoBootstrapBeforeTheOthersWereAsked) {
   asio::io_context io;
   AnsweringBroker bad(io, 1), good(io, 2);
@@ -151,8 +151,8 @@ TEST(ClusterClient, AnAddressThatMakesNoSenseEndsNoBootstrapBeforeTheOthersWereA
   EXPECT_EQ(good.metadata_answers, 1);
 }
 
-// What happened: it was asked again while the next one was not up yet, and ended the start as one that had had its
-// turn.
+// The bad address is asked repeatedly while the good one still refuses connections. A repeated bad response does not
+// mean that all addresses have responded.
 TEST(ClusterClient, AnAddressThatMakesNoSenseEndsNoBootstrapWhileAnotherMayComeUp) {
   asio::io_context io;
   AnsweringBroker bad(io, 1), good(io, 2);
@@ -199,7 +199,7 @@ class ClusterClientBrokersTest : public ::testing::Test {
   ClusterClient client_{io_, {bootstrap_.endpoint()}, {}};
 };
 
-// What happened: two brokers that send their clients back were asked in turn for ever.
+// The client returns to its bootstrap address. Otherwise it would ask two such brokers in turn forever.
 TEST_F(ClusterClientBrokersTest, BrokersThatSendClientsBackAreForgotten) {
   ASSERT_TRUE(Refresh().ok());
   client_.TurnToAnother();

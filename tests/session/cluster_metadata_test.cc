@@ -43,7 +43,7 @@ TEST(ClusterMetadata, WhatIsUnknownHasNoLeader) {
   EXPECT_FALSE(metadata.LeaderOf({"other", 0}));
 }
 
-// What happened: a port above 65535 was cut to 16 bits, and another program's connected to.
+// A port above 65535 must not be narrowed to 16 bits, or the client connects to another program's port.
 TEST(ClusterMetadata, Bad18_BrokersWithoutAnAddressAreLeftOut) {
   MetadataResponse response;
   for (const int32_t port : {0, -1, 65536, 65536 + 22}) response.brokers.push_back({BrokerId{1}, "kafka", port, {}});

@@ -30,7 +30,7 @@ TEST_F(ConnectionTest, OpensAndUsesTheHighestCommonVersion) {
   EXPECT_EQ(seen_[1].client_id, "slipstream");
 }
 
-// What happened: the silent address took all the time, and so it went with each new connection.
+// The first address must not use up the whole timeout, or no connection ever reaches the second.
 TEST_F(ConnectionTest, AHostsSecondAddressIsTriedWhenTheFirstIsSilent) {
   // Nobody accepts there, and the one place in the queue is taken: what comes next gets no answer.
   const tcp::endpoint silent(asio::ip::make_address("127.0.0.2"), endpoint_.port);

@@ -28,7 +28,7 @@ TEST_F(ConnectionTest, Bad01_ASizeAboveTheBoundIsRefusedUnread) {
              absl::StatusCode::kDataLoss, "response of 1048577 bytes, 4 to 1048576");
 }
 
-// What happened: the alert of a TLS port was read as an answer of 352518912 bytes.
+// The first bytes show the protocol. Read as a size, a TLS alert would announce a response of 352518912 bytes.
 TEST_F(ConnectionTest, AWrongPortIsNamedForWhatItIs) {
   const std::pair<std::vector<int>, const char*> kinds[] = {
       {{0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x50}, "speaks TLS: set security.protocol to SSL"},
@@ -85,7 +85,7 @@ TEST_F(ConnectionTest, NoAnswerWhileConnecting) {
   ExpectLost(Open(), absl::StatusCode::kDeadlineExceeded, "no response within 20 ms");
 }
 
-// What happened: with bootstrap.timeout.ms=4000 it said after 4 s that there was no response within 10000 ms.
+// If bootstrap.timeout.ms ends the wait early, the error gives that shorter time, not the connection's own timeout.
 TEST_F(ConnectionTest, ALimitFromOutsideIsToldAsWhatItWas) {
   config_.socket_connection_setup_timeout = std::chrono::hours(1);
   script_.clear();
@@ -111,7 +111,7 @@ TEST_F(ConnectionTest, NobodyListens) {
   ExpectLost(Open(), absl::StatusCode::kUnavailable, "cannot connect");
 }
 
-// What happened: an answer took the deadline away from a request that was still being sent.
+// The next request may still be being sent when the response arrives. Without a deadline it could block forever.
 TEST_F(ConnectionTest, Bad17_AnAnswerLeavesTheNextRequestItsDeadline) {
   script_ = {Versions, [](const RequestHeader& header) {
                Reply reply = ClusterReply(header, "first");

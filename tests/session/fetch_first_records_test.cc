@@ -54,8 +54,8 @@ TEST_P(FirstRecordsTest, AreFoundInTheBeginningOfTheFrame) {
   }
 }
 
-// What happened: the count of the partitions was held against the beginning alone, and an answer that named 13 of them
-// landed anywhere.
+// The partition count describes the whole frame, so it must not be checked against the size of the first bytes alone.
+// Otherwise the records of a response with many partitions are not found in advance.
 TEST_P(FirstRecordsTest, AreFoundBeforeMorePartitionsThanTheBeginningHasRoomFor) {
   for (int32_t index = 9; index < 1000; ++index) response_.responses[1].partitions.push_back(Partition(index, 0));
   const std::vector<std::byte> frame = Frame();

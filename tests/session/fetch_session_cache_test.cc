@@ -243,7 +243,7 @@ TEST_F(FetchSessionCacheTest, Fs27_WhatIsOverIsToldOnceMore) {
   EXPECT_EQ(Told(Exchange(Request(id, 3), At(0))), std::vector<int32_t>{});
 }
 
-// What happened: the follower had nothing to truncate, and kept its old high watermark until new records came.
+// A follower that has nothing to truncate would otherwise keep its old high watermark until new records arrive.
 TEST_F(FetchSessionCacheTest, Fs27_TheHighWatermarkIsToldAgainAfterADivergingEpoch) {
   const int32_t id = OpenSession(1);
   FetchContext diverging = cache_.Open(Request(id, 1), kByName, At(0));
@@ -266,7 +266,7 @@ TEST_F(FetchSessionCacheTest, Fs28_Pf30_OnlyPartitionsThatGaveRecordsMoveToTheEn
   EXPECT_EQ(order, (std::vector<int32_t>{1, 2, 0, 3}));
 }
 
-// KAFKA-12330: where an answer has room for the records of one, partitions that always have some took every answer.
+// KAFKA-12330: if a response has room for the records of one partition only, the partitions must take turns.
 TEST_F(FetchSessionCacheTest, Fs28_Rel26_Pf30_ASlowPartitionBesideAHundredHotOnesIsServedWithinARound) {
   constexpr int32_t kHot = 100;
   const int32_t id = OpenSession(kHot + 1);
@@ -317,7 +317,7 @@ TEST(LeaderFetchSession, Fs02_Fs24_OneFollowsTheLastEpoch) {
   EXPECT_EQ(NextFetchSessionEpoch(std::numeric_limits<int32_t>::max()), 1);
 }
 
-// What happened: a request without a session that named one 65,000 times had it looked up as often.
+// Otherwise a request without a session that names one partition 65,000 times causes as many look-ups.
 TEST(LeaderFetchSession, Bad02_APartitionNamedTwiceIsReadOnceFromWhereItWasAskedLast) {
   FetchRequest request = Request(0, 0, 2);
   request.topics[0].partitions.push_back(Asked(1, 50));

@@ -69,7 +69,7 @@ class FetchSessionTest : public ::testing::Test {
   FetchSession session_;
 };
 
-// What happened: with small answers and no session the first partition had all of them until it had caught up.
+// However often a partition is removed and added between two requests, the next request has only its last state.
 TEST_F(FetchSessionTest, PartitionsThatComeAndGoAreSentAsTheyEnd) {
   for (const int32_t partition : {0, 1, 2}) session_.Set(Name(0, partition), At(0, 1));
   Build();
@@ -218,7 +218,7 @@ TEST_F(FetchSessionTest, Fs08_TakenBackBeforeTheNextBuildIsNotForgotten) {
   EXPECT_THAT(Sent(request), ElementsAre("topic0-0@4"));
 }
 
-// What happened: the leader went on answering for it, and each answer was taken for a breach of the session.
+// Otherwise the leader keeps the partition in its responses, and each of them looks like a breach of the session.
 TEST_F(FetchSessionTest, Fs08_RemovedTakenBackAndRemovedAgainIsForgotten) {
   Open();
   session_.Remove(Name(0, 0));
@@ -251,7 +251,7 @@ TEST_F(FetchSessionTest, Fs09_AFullAnswerMustCoverTheSessionExactly) {
   EXPECT_EQ(session_.OnResponse(Answer(7, {{0, 0}, {1, 1}, {2, 0}})), Verdict::kDrop);
 }
 
-// What happened: entries were counted only, so that one named twice stood for the one left out.
+// Counting the entries is not enough, because the duplicate makes up for the missing partition.
 TEST_F(FetchSessionTest, Fs09_Bad13_AFullAnswerThatNamesOneTwiceAndLeavesOneOutIsNotUsed) {
   session_.Set(Name(0, 0), At(0, 0));
   session_.Set(Name(1, 1), At(1, 0));
@@ -278,7 +278,7 @@ TEST_F(FetchSessionTest, Fs09_AThrottledEmptyAnswerIsNotUsed) {
   EXPECT_EQ(session_.session_epoch(), 0);
 }
 
-// KAFKA-6946: the session was given up with each answer that a quota held back.
+// KAFKA-6946: a response that a quota leaves empty is no session error, so no full fetch has to follow.
 TEST_F(FetchSessionTest, Rel28_Pf30_AThrottledAnswerKeepsTheSessionAndItsEpoch) {
   Open();
   session_.Set(Name(0, 0), At(0, 5));
@@ -334,7 +334,7 @@ TEST_F(FetchSessionTest, Fs11_TheLeaderMayCloseTheSession) {
   EXPECT_EQ(session_.session_epoch(), 0);
 }
 
-// What happened: the simulator mixed up two sessions' answers, and the wrong one was taken for ours.
+// The session id in a response must be checked, or another session's response is taken for ours.
 TEST_F(FetchSessionTest, Fs11_Inv10_AnAnswerOfAnotherSessionIsNotUsed) {
   Open();
   Build();

@@ -33,8 +33,8 @@ asio::awaitable<void> Ask(RemoteLeaderEndpoint& leader, std::optional<absl::Stat
   ended = answer.status();
 }
 
-// What happened: a connection was known to its owner only once it was open, so a stop waited for a silent leader until
-// the deadline.
+// The endpoint must know a connection before it is open. Otherwise Close cannot reach it, and a stop waits for a silent
+// leader until the deadline.
 TEST_F(RemoteLeaderEndpointTest, Fm18_ClosingEndsACallThatIsStillConnecting) {
   std::optional<absl::Status> ended;
   std::optional<asio::ip::tcp::socket> peer;

@@ -138,7 +138,7 @@ TEST_F(ServerTest, AHandlersErrorEndsItsConnectionOnly) {
   EXPECT_THAT(std::string(errors_[0].message()), HasSubstr("Metadata v99 is not served"));
 }
 
-// What happened: the exception was dropped, the connection stayed open without being served, and Stop waited for it.
+// If the exception were dropped, the connection would stay open without being served, and Stop would wait for it.
 TEST_F(ServerTest, AHandlersExceptionEndsTheThreadAndIsNotDropped) {
   Start();
   handler_.scripts[1].throws = true;

@@ -176,7 +176,7 @@ TEST(WireCodec, DecodingAgainReusesMemory) {
   EXPECT_EQ(again.bytes.data(), bytes);
 }
 
-// What happened: one setting of a topic ended the process that should describe it.
+// An overlong string, such as a topic's setting, must fail the encoding and not end the process.
 TEST(WireCodec, AStringThatTheProtocolHasNoRoomForIsAnError) {
   DescribeConfigsResponse response;
   response.results.emplace_back().resource_name = std::string(kStringBytesMax, 'n');

@@ -175,8 +175,8 @@ TEST(WireDecoder, Bad04_BadStringsAreErrors) {
   }
 }
 
-// What happened: an answer repeats a name in a version that gives its length two bytes, and the compact form of a newer
-// request had room for more. Kafka reads no longer ones either.
+// A response can repeat a name in a version that has two bytes for its length, although the compact form in a newer
+// request has room for more. Kafka reads no longer strings either.
 TEST(WireDecoder, Bad04_CompactStringsAreNoLongerThanOthers) {
   for (const size_t bytes : {32767u, 32768u}) {
     std::vector<std::byte> body = Bytes({static_cast<int>(bytes == 32767 ? 0x80 : 0x81), 0x80, 2});  // bytes + 1

@@ -13,7 +13,7 @@
 namespace slipstream {
 namespace {
 
-// What happened: the control thread freed the disk space itself, up to a second per GB, and followed no election.
+// Freeing disk space takes up to a second per GB, and a control thread that is busy with it follows no election.
 TEST(CheckpointLoopTest, AnotherThreadRemovesWhatWasDeleted) {
   TempDir dir;
   FailingIo files;

@@ -41,7 +41,7 @@ TEST(NamePattern, TakesWhatJavaTakes) {
   EXPECT_TRUE(Matches("\\Aorders\\z", "orders"));
 }
 
-// Patterns were std::regex once: whatever it takes matches the same names.
+// A pattern that std::regex accepts must match the same names here.
 TEST(NamePattern, MatchesAsEcmaScriptDoes) {
   const char* const names[] = {"",    "a",  "aa",     "aaa", "aab", "ab", "abab", "b",  "-",  "a-b", "a.b", "a_b",
                                "ab1", "a1", "orders", "A",   "Aa",  "e1", "x}",   "a]", "a}", "a-z", "\\a", "h"};
@@ -67,7 +67,7 @@ TEST(NamePattern, ErrorsSayWhatWasMeant) {
   EXPECT_THAT(error("(a"), testing::Not(HasSubstr("did you mean")));
 }
 
-// What happened: std::regex tried 2^40 ways, deaf to signals, and long names overran its stack.
+// Plain backtracking can take exponential time, ignores signals meanwhile, and overruns the stack on long names.
 TEST(NamePattern, NoPatternTakesLong) {
   const std::string name = std::string(248, 'a') + "_";
   EXPECT_FALSE(Matches("(a+)+b", name));

@@ -30,7 +30,7 @@ TEST_F(FetchLaneBadRecordsTest, Ft32_Rel49_ADamagedBatchIsAskedForAgainAndHeals)
   EXPECT_THAT(events_.failed, IsEmpty());
 }
 
-// What happened: it was asked for every second, for ever, and told each time.
+// Damage that persists is reported once and fails the partition, so it is not refetched and logged every second.
 TEST_F(FetchLaneBadRecordsTest, Ft32_RecordsThatStayDamagedFailThePartitionUntilTheyAreWhole) {
   StartWith({kP0, kP1});
   const ScriptedFetch damaged{{{.partition = kP0, .records = Damaged(Batch(0, 3)), .high_watermark = 3}}};
@@ -51,8 +51,8 @@ TEST_F(FetchLaneBadRecordsTest, Ft32_RecordsThatStayDamagedFailThePartitionUntil
   EXPECT_THAT(events_.recovered, ElementsAre(kP0));
 }
 
-// What happened: nothing of a response with a damaged batch was written, so the good records before it were never
-// copied.
+// The batches before a damaged one are intact and must be copied. If the whole response were dropped, damage that
+// persists would keep them out of the copy.
 TEST_F(FetchLaneBadRecordsTest, GoodRecordsBeforeADamagedBatchAreWritten) {
   StartWith({kP0, kP1});
   std::vector<std::byte> both = Batch(0, 3);
@@ -104,8 +104,8 @@ TEST_F(FetchLaneBadRecordsTest, Ft36_Rel49_ANewerLeadersBatchInFrontWaitsForTheN
   EXPECT_EQ(End(kP0), 3);
 }
 
-// What happened: it was taken for damage on the way, and asked for again every second, for ever and without an end of
-// `--until caught-up`.
+// A batch in an old format is not damage in transit, so fetching it again cannot help. The partition must fail, or a
+// run with `--until caught-up` never ends.
 TEST_F(FetchLaneBadRecordsTest, Log26_ABatchOfAnOldFormatFailsThePartitionAndWhatIsBeforeItStays) {
   config_.failed_partition_backoff_max = config_.replica_fetch_backoff = std::chrono::hours(1);
   StartWith({kP0, kP1});
@@ -122,7 +122,7 @@ TEST_F(FetchLaneBadRecordsTest, Log26_ABatchOfAnOldFormatFailsThePartitionAndWha
   EXPECT_EQ(AskedAt(kP0), -1);
 }
 
-// What happened: the copy of a topic that Kafka 4 had converted from an old format asked for it again for ever.
+// Batches that Kafka 4 converts from an old format have no leader epoch. A consumer copies them; a replica fails.
 TEST_F(FetchLaneBadRecordsTest, Log70_Log174_ABatchWithoutAnEpochIsForConsumersOnly) {
   StartWith({kP0});
   Serve({{{.partition = kP0, .records = Batch(0, 3, /*epoch=*/-1)}}});
@@ -141,7 +141,7 @@ TEST_F(FetchLaneBadRecordsTest, Log70_Log174_ABatchWithoutAnEpochIsForConsumersO
   EXPECT_THAT(std::string(events_.failed[0].why.message()), HasSubstr("the batch at offset 5 has no leader epoch"));
 }
 
-// What happened: one bit of a batch on its way made it look so, and ended a run until caught up.
+// One bit that flips in transit can make a batch look like an old format. That must not fail the partition.
 TEST_F(FetchLaneBadRecordsTest, Ft32_Log26_ADamagedMagicIsAskedForAgain) {
   StartWith({kP0, kP1});
   std::vector<std::byte> damaged = Batch(0, 3);

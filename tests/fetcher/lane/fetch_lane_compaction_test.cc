@@ -65,7 +65,7 @@ TEST_F(LaneCompactionTest, Log162_ACompactedCopyIsFetchedMeanwhileAndPublishesHo
   EXPECT_EQ(Leftovers(), 0u);
 }
 
-// What happened: the partition was taken out of the fetch session, though only its compaction could not be planned.
+// A compaction that cannot be planned is no reason to take the partition out of the fetch session.
 TEST_F(LaneCompactionTest, Log162_WhatCannotBePlannedIsToldAndThePartitionIsFetchedOn) {
   log_config_.cleanup_compact = true;
   FillSegments();

@@ -95,7 +95,7 @@ TEST_F(FetchLaneConnectionTest, Ft26_Rel25_ASessionThatIsEvictedAgainAndAgainLos
   EXPECT_THAT(events_.leader, ElementsAre("reached"));
 }
 
-// What happened: the exception left with a fetch under way, which the lane's end took for a mistake of ours.
+// The lane ends its fetch before it passes an exception on: destroying it with a fetch under way fails a check.
 TEST_F(FetchLaneConnectionTest, Fm16_AnExceptionLeavesOnceNothingIsUnderWay) {
   StartWith({kP0});
   bool asked = false;

@@ -21,7 +21,7 @@ TEST_F(FetchLaneDurableTest, Inv19_WhatIsPublishedIsOnTheDisk) {
   EXPECT_EQ(Progress(kP0)->high_watermark.load(), 3);
 }
 
-// What happened: the round's maintenance published the log as it stood, with the records whose fsync had failed.
+// The maintenance of later rounds must not publish these records either, although they are in the log.
 TEST_F(FetchLaneDurableTest, Inv19_RecordsWhoseFsyncFailedAreNeverPublished) {
   StartWith({kP0, kP1});
   queue_.fail_syncs = true;
@@ -50,8 +50,8 @@ TEST_F(FetchLaneDurableTest, Inv19_WhatAnEarlierProcessLeftUnflushedIsPublishedO
   EXPECT_EQ(Progress(kP0)->high_watermark.load(), 7);
 }
 
-// What happened: a removal that came while the log was made durable waited for the answer to a fetch that began after
-// it.
+// The lane handles a removal that arrives during the flush before it fetches. Otherwise the removal would wait for the
+// response to a fetch that began after it.
 TEST_F(FetchLaneDurableTest, Ft09_ARemovalDuringTheFirstFlushDoesNotWaitForTheLeader) {
   Fill(kP0, Batch(0, 7), 7);
   AsyncEvent gate(io_.get_executor());
@@ -68,8 +68,8 @@ TEST_F(FetchLaneDurableTest, Ft09_ARemovalDuringTheFirstFlushDoesNotWaitForTheLe
   EXPECT_EQ(lane_->size(), 0u);
 }
 
-// What happened: after a full disk, a copy whose batches have no leader epoch was truncated to the high watermark that
-// it had when it was added, and all that was fetched since was lost.
+// After a failed write, a log without leader epochs is truncated to its current high watermark. The one that it had
+// when the partition was added is too low: all records fetched since then would be lost.
 TEST_F(FetchLaneDurableTest, Ft10_AFailedWriteTruncatesRecordsWithoutEpochToTheHighWatermarkOfNow) {
   StartWith({kP0});
   Serve({{{.partition = kP0, .records = Batch(0, 3, -1), .high_watermark = 3}}});
@@ -81,8 +81,8 @@ TEST_F(FetchLaneDurableTest, Ft10_AFailedWriteTruncatesRecordsWithoutEpochToTheH
   EXPECT_THAT(events_.truncated, ::testing::IsEmpty());
 }
 
-// What happened: a new start of the log had failed half way, its files were gone, and the next leader was asked for
-// what follows the end from before (found by the simulator).
+// A log that has failed permanently may have lost its files, for example halfway through a restart at a new offset. Its
+// log end offset is then unreliable, so no leader may be asked for the records after it.
 TEST_F(FetchLaneDurableTest, Inv19_ALogThatFailedForGoodIsNotFetched) {
   Fill(kP0, Batch(0, 7), 7);
   queue_.fail_syncs = true;

@@ -122,7 +122,7 @@ TEST_F(FetchLaneErrorsTest, Ft32_Rel21_AFullDiskFailsThePartitionAndHealsByTime)
   EXPECT_EQ(Health(kP0), PartitionHealth::kFetching);
 }
 
-// What happened: the high watermark rose over records that the leader no longer had, and that were never committed.
+// Otherwise the high watermark rises over records that the leader no longer has and that were never committed.
 TEST_F(FetchLaneErrorsTest, TheLogStartFollowsTheLeaderOnAFullDiskToo) {
   StartWith({kP0});
   Serve({{{.partition = kP0, .records = Batch(0, 3), .high_watermark = 0}}});
@@ -135,7 +135,7 @@ TEST_F(FetchLaneErrorsTest, TheLogStartFollowsTheLeaderOnAFullDiskToo) {
   EXPECT_EQ(Log(kP0).log_start_offset(), Offset{3});
 }
 
-// What happened: damage of our own log was taken for damage of the answer, which was then asked for again for ever.
+// Fetching again cannot repair our own log, so its damage must not be mistaken for a damaged response.
 TEST_F(FetchLaneErrorsTest, Ft32_DamageOfOurOwnLogFailsThePartition) {
   StartWith({kP0});
   queue_.full = absl::DataLossError("the index is damaged");
@@ -148,7 +148,7 @@ TEST_F(FetchLaneErrorsTest, Ft32_DamageOfOurOwnLogFailsThePartition) {
   EXPECT_THAT(events_.notices, IsEmpty()) << "the leader is not to blame";
 }
 
-// What would happen: such an answer has no records and comes at once, so the leader was asked without a pause.
+// Such a response has no records and comes at once, so only the back-off prevents a busy loop of fetches.
 TEST_F(FetchLaneErrorsTest, ALeaderThatNamesAReadReplicaIsAskedAgainAfterABackOff) {
   config_.replica_fetch_backoff = std::chrono::hours(1);
   StartWith({kP0, kP1});
@@ -158,7 +158,7 @@ TEST_F(FetchLaneErrorsTest, ALeaderThatNamesAReadReplicaIsAskedAgainAfterABackOf
   EXPECT_EQ(AskedAt(kP1), 0);
 }
 
-// What happened: without the right to read, a copy stood still for ever and nothing said why.
+// Without permission to read, the copy makes no progress, and the user must learn why.
 TEST_F(FetchLaneErrorsTest, Ft31_AnErrorThatWaitingDoesNotEndIsTold) {
   config_.replica_fetch_backoff = std::chrono::hours(1);
   StartWith({kP0, kP1});
@@ -170,7 +170,7 @@ TEST_F(FetchLaneErrorsTest, Ft31_AnErrorThatWaitingDoesNotEndIsTold) {
   EXPECT_THAT(std::string(events_.failed[0].why.message()), HasSubstr("TOPIC_AUTHORIZATION_FAILED"));
 }
 
-// What happened: a quiet partition that failed once stayed marked so, and was never compacted again.
+// A quiet partition gets no records that could clear its failure, and a failed partition is not compacted.
 TEST_F(FetchLaneErrorsTest, Ft39_AGoodAnswerWithoutRecordsForgetsEarlierFailures) {
   config_.replica_fetch_backoff = std::chrono::milliseconds(1);
   StartWith({kP0, kP1});
@@ -182,7 +182,7 @@ TEST_F(FetchLaneErrorsTest, Ft39_AGoodAnswerWithoutRecordsForgetsEarlierFailures
   EXPECT_EQ(Health(kP0), PartitionHealth::kDelayed) << "an ordinary pause";
 }
 
-// What happened: where others filled the answers, a disk that stayed full was tried again without the longer pauses.
+// When other partitions fill the response, nothing shows that the fault is gone, so the longer pauses must stay.
 TEST_F(FetchLaneErrorsTest, Ft39_Rel21_AnAnswerThatHadNoRoomForItForgetsNoFailures) {
   config_.replica_fetch_backoff = std::chrono::milliseconds(1);
   StartWith({kP0, kP1});
@@ -193,7 +193,7 @@ TEST_F(FetchLaneErrorsTest, Ft39_Rel21_AnAnswerThatHadNoRoomForItForgetsNoFailur
   EXPECT_EQ(Health(kP0), PartitionHealth::kFailed);
 }
 
-// What happened: after a full disk one damaged response made the partition look as if it were copied again.
+// A damaged response leads to no write, so it does not show that a full disk has room again.
 TEST_F(FetchLaneErrorsTest, Ft39_ADamagedResponseEndsNoFailure) {
   config_.replica_fetch_backoff = std::chrono::milliseconds(1);
   StartWith({kP0});

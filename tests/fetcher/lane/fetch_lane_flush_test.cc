@@ -31,7 +31,7 @@ class FetchLaneFlushTest : public LaneFixture {
   AsyncEvent gate_{io_.get_executor()};
 };
 
-// What happened: all partitions of the thread waited for the fsync of one.
+// The fsync runs in the background. Otherwise all partitions of the thread wait for the fsync of one.
 TEST_F(FetchLaneFlushTest, Inv23_ASlowFsyncAtTheTailHoldsUpNoPartition) {
   StartASlowFlush();
   Serve({{{.partition = kP1, .records = Batch(0, 3), .high_watermark = 3}}});
@@ -45,8 +45,8 @@ TEST_F(FetchLaneFlushTest, Inv23_ASlowFsyncAtTheTailHoldsUpNoPartition) {
   RunUntil([this] { return Progress(kP0)->recovery_point.load() >= 3; });
 }
 
-// What happened: a large batch at the tail waited for the fsync of the segment that it did not fit into, and with it
-// all partitions of the lane.
+// A batch that does not fit rolls the segment. The fsync of the old segment runs in the background, because waiting for
+// it would hold up all partitions of the lane.
 TEST_F(FetchLaneFlushTest, Inv23_ALargeBatchAtTheTailDoesNotWaitForAnFsync) {
   kind_ = LaneKind::kTail;
   log_config_.segment_bytes = 300 << 10;

@@ -44,7 +44,7 @@ class FetchLaneMaintenanceTest : public LaneFixture {
   HandClock clock_;
 };
 
-// What happened: retention went by the machine's clock, whichever the fetchers were given.
+// By the machine's clock all these records have expired. They must stay until the configured clock says so.
 TEST_F(FetchLaneMaintenanceTest, Log106_RetentionGoesByTheClockOfTheConfig) {
   FillOld(kP0);
   clock_.now = Timestamp{5500};
@@ -58,7 +58,7 @@ TEST_F(FetchLaneMaintenanceTest, Log106_RetentionGoesByTheClockOfTheConfig) {
   EXPECT_GT(Log(kP0).log_start_offset(), Offset{0});
 }
 
-// What happened: a lane removed the files itself, a GB in 0.2 s and more, and fetched nothing meanwhile.
+// Removing files takes 0.2 s per GB or more, so the lane leaves it to the queue and continues to fetch.
 TEST_F(FetchLaneMaintenanceTest, Log58_FilesLeaveTheDiskWhileThePartitionIsFetchedOn) {
   log_config_.file_delete_delay = std::chrono::milliseconds(0);
   AsyncEvent gate(io_.get_executor());
@@ -96,7 +96,7 @@ TEST_F(FetchLaneMaintenanceTest, Log58_AStopWaitsForOneRemovalAndTheLogHasTheOth
   EXPECT_EQ(Deleted(kP0), 0u) << "as a clean stop promises";
 }
 
-// What happened: where a queue removes at once, those of the logs that came next in the same turn stayed.
+// Even if the queue removes a file at once, the logs that come next in the same turn get their files removed.
 TEST_F(FetchLaneMaintenanceTest, Log58_FilesOfManyLogsLeaveTheDiskInOneTurn) {
   log_config_.file_delete_delay = std::chrono::milliseconds(0);
   config_.retention_check_interval = std::chrono::hours(1);
@@ -150,7 +150,7 @@ TEST_F(FetchLaneMaintenanceTest, Inv20_ADiskThatRefusesToRemoveAFileTakesTheLogD
   EXPECT_THAT(events_.notices, IsEmpty()) << "told once, of the log dir";
 }
 
-// What happened: where each log took a while, an idle lane looked at one per long poll, and at all of them in hours.
+// Each log's maintenance is slow here. At one log per long poll, an idle lane would need hours for all its logs.
 class SlowUpkeepTest : public FetchLaneMaintenanceTest {
  protected:
   // Of three logs with something to delete.
@@ -171,7 +171,7 @@ TEST_F(SlowUpkeepTest, Log106_ALaneThatIsFetchedFromLooksAtOneLogPerRound) {
 
 TEST_F(SlowUpkeepTest, Log106_AnIdleLaneLooksAtAll) { EXPECT_EQ(LookedAtInOneRoundOf(LaneKind::kIdle), 3); }
 
-// What happened: the leader went by the log start that it was told first, and waited for ever to delete records.
+// To finish deleting records, the leader waits until its replicas report the new log start offset.
 TEST_F(FetchLaneMaintenanceTest, Ft20_AReplicaTellsItsLeaderThatItsLogStartRose) {
   config_.replica_id = BrokerId{2};
   config_.retention_check_interval = std::chrono::hours(1);

@@ -22,7 +22,7 @@ class FetchLaneQuestionsTest : public LaneFixture {
   }
 };
 
-// What happened: the lane waited for the answer to a question, so one partition's held up all others.
+// An offset query concerns one partition, so the lane must not stop to wait for its response.
 TEST_F(FetchLaneQuestionsTest, Ft41_OthersAreFetchedWhileAnOffsetQueryIsUnderWay) {
   StartWith({kP0, kP1});
   leader_.on_list_offset = [](Timestamp) { return OffsetAnswer{KafkaError::kNone, Offset{0}, LeaderEpoch{5}}; };
@@ -77,7 +77,7 @@ TEST_F(FetchLaneQuestionsTest, ACutWhileAFetchIsUnderWayStartsTheSessionOver) {
   EXPECT_TRUE(leader_.fetches.back().told.contains(kP1)) << "everything is told anew, so that all is answered anew";
 }
 
-// What happened: a leader that had died was also reported to respond to fetches.
+// Its offset queries fail too, but no notice may claim that this leader still responds to fetches.
 TEST_F(FetchLaneQuestionsTest, ADeadLeaderIsOnlyReportedAsLost) {
   StartWith({kP0, kP1});
   leader_.on_list_offset = [](Timestamp) { return absl::UnavailableError("connection refused"); };
@@ -121,7 +121,7 @@ TEST_F(FetchLaneQuestionsTest, ALeaderThatAnswersNoQuestionWhileNothingIsFetched
   EXPECT_THAT(events_.leader, Contains("lost: no answer"));
 }
 
-// What happened: an answer without the partition counted as a broken connection, and all partitions were asked anew.
+// A response that leaves out a partition is not a broken connection, so the other partitions are not disturbed.
 TEST_F(FetchLaneQuestionsTest, Ft41_APartitionLeftOutOfAnAnswerIsAskedAboutAgain) {
   StartWith({kP0, kP1});
   leader_.on_list_offset = [this](Timestamp) -> std::optional<OffsetAnswer> {

@@ -31,8 +31,8 @@ TEST_F(FetchLaneResetTest, Ft40_Rel16_Pf24_AShorterLeaderMeansACutToItsEnd) {
   EXPECT_THAT(events_.truncated, ElementsAre(RecordingEvents::Truncated{kP0, Offset{30}, Offset{20}, false}));
 }
 
-// What happened: the partitions of a first copy were asked about one by one, and the last of a thousand began minutes
-// later on a slow link.
+// The offset queries of all partitions go out together. One by one, the last of a thousand partitions of a first copy
+// would begin minutes later on a slow link.
 TEST_F(FetchLaneResetTest, Ft40_LogsThatBeginLaterAtTheLeaderAreBegunAgainTogether) {
   StartWith({kP0, kP1, kP2});
   LeaderHas(40, 90);
@@ -75,7 +75,7 @@ TEST_F(FetchLaneResetTest, Ft40_Rel17_ALeaderThatGrewPastUsMeanwhileLeavesTheLog
   EXPECT_THAT(leader_.offset_queries, ElementsAre(kLatestTimestamp, kEarliestTimestamp));
 }
 
-// What happened: it was asked again without pause.
+// The leader contradicts itself and the log stays as it is, so only the pause prevents a busy loop of requests.
 TEST_F(FetchLaneResetTest, Bad15_AnOffsetThatIsOutOfRangeWithinTheLeadersEndsIsAskedForAfterAPause) {
   config_.replica_fetch_backoff = std::chrono::hours(1);
   Fill(kP0, Batch(0, 10, 4));
@@ -88,7 +88,7 @@ TEST_F(FetchLaneResetTest, Bad15_AnOffsetThatIsOutOfRangeWithinTheLeadersEndsIsA
   EXPECT_EQ(End(kP0), 10);
 }
 
-// What happened: the copy had all of a leader that an unclean election had made shorter, and waited for the rest.
+// An unclean election can shorten the leader's log. A copy that has all the remaining records is caught up.
 TEST_F(FetchLaneResetTest, Inv24_WhatTheLeaderLostIsNotWaitedFor) {
   StartWith({kP0});
   Serve({{{.partition = kP0, .records = Batch(0, 10), .high_watermark = 50}}});
@@ -150,8 +150,8 @@ TEST_F(FetchLaneResetTest, AGapStopsThePartitionAndKeepsTheCopy) {
   EXPECT_EQ(AskedAt(kP1), 0);
 }
 
-// What happened: the log was cut to the leader's end, where it then began, and what the leader has below was never
-// asked for.
+// Truncating to the leader's log end offset is not enough: the log would then start there, and the leader's records
+// below that offset would never be fetched.
 TEST_F(FetchLaneResetTest, Ft40_ALeaderThatEndsBelowOurLogStartRestartsTheLogAtItsOwn) {
   config_.gap_policy = GapPolicy::kRestart;
   ASSERT_TRUE(Log(kP0).TruncateFullyAndStartAt(Offset{40}).ok());
@@ -185,7 +185,7 @@ TEST_F(FetchLaneResetTest, Ft40_ALeaderThatEndsBelowOurLogStartStopsThePartition
   EXPECT_TRUE(absl::IsOutOfRange(events_.failed[0].why)) << events_.failed[0].why;
 }
 
-// What happened: a broker came back with an empty disk, and the copy was cut to nothing.
+// A broker can come back with an empty disk. The copy must then keep its records and report the loss.
 TEST_F(FetchLaneResetTest, ASourceThatLostEverythingDoesNotEmptyTheCopy) {
   TryOnlyOnce();
   Fill(kP0, Batch(0, 10, 4), 10);
@@ -208,7 +208,7 @@ TEST_F(FetchLaneResetTest, ASourceThatLostEverythingAndGotNewRecordsDoesNotEmpty
   EXPECT_THAT(events_.truncated, IsEmpty());
 }
 
-// What happened: the log was cut to offset 20 and began there, though the leader's begins at 5.
+// The logs diverge at offset 20, but the leader's log starts at 5. A restart at 20 would miss the records between.
 TEST_F(FetchLaneResetTest, ADivergenceBelowOurLogStartRestartsTheLogWhereTheLeaderBegins) {
   config_.gap_policy = GapPolicy::kRestart;
   ASSERT_TRUE(Log(kP0).TruncateFullyAndStartAt(Offset{40}).ok());
@@ -247,7 +247,7 @@ TEST_F(FetchLaneResetTest, ANewCopyBeginsWhereTheLeaderDoes) {
   EXPECT_THAT(events_.lost, IsEmpty());
 }
 
-// What happened: a copy of a topic that was empty at first ended as complete, and what had come and gone was not told.
+// Records can arrive and be deleted while the copy is still empty. That copy must not count as complete.
 TEST_F(FetchLaneResetTest, Ft40_WhatAnEmptyCopyMissedIsAGap) {
   TryOnlyOnce();
   StartWith({kP0, kP1});
@@ -307,7 +307,7 @@ TEST_F(FetchLaneResetTest, Ft41_ALostQueryIsAskedAgain) {
   EXPECT_THAT(events_.in_doubt, ElementsAre("connection lost"));
 }
 
-// What happened: offsets of -1 went into the checkpoint files, and no start could read them.
+// An offset of -1 must never reach the checkpoint files, because the next start cannot read it.
 TEST_F(FetchLaneResetTest, Ft41_ALeaderThatCannotTellItsEndsCutsNothingAndIsAskedAgain) {
   config_.gap_policy = GapPolicy::kRestart;
   Fill(kP0, Batch(0, 10, 4), 10);
@@ -333,7 +333,7 @@ class StraddlingBatchTest : public FetchLaneResetTest {
   }
 };
 
-// What happened: the log was begun at 10 before the batch was looked at, and then 10 to 11 were a gap.
+// The batch is checked before the log restarts at its base offset 10. Otherwise offsets 10 and 11 become a gap.
 TEST_F(StraddlingBatchTest, Ft37_Rel49_ADamagedOneChangesNothing) {
   Serve(Answer(Damaged(Batch(10, 5))));
   EXPECT_EQ(End(kP0), 12);

@@ -79,7 +79,7 @@ TEST_F(StaleAnswerTest, Ft09_StoppingAnswersRemovals) {
   EXPECT_EQ(removals_, 1);
 }
 
-// What happened: a removal, and with it a hand-over to a new leader, waited until the dead leader's deadline.
+// A handover to a new leader waits for the removal, so the removal must not wait for a dead leader's deadline.
 TEST_F(StaleAnswerTest, Ft09_ARemovedPartitionIsLetGoWhileTheLeaderIsNotReached) {
   leader_.HoldQuestions();
   Start();
@@ -127,7 +127,7 @@ TEST_F(StaleAnswerTest, Ft12_Pf10_AnAnswerToALookUpOfAnOlderEpochDoesNotCount) {
   EXPECT_THAT(events_.truncated, IsEmpty());
 }
 
-// KAFKA-7786: the partition failed on the word of a leader that it had been told of already.
+// KAFKA-7786: the lane already knows the newer epoch, so an error about the older one is out of date.
 TEST_F(StaleAnswerTest, Ft12_Rel12_Pf10_ALookUpFencedForAnOlderEpochFailsNothing) {
   Fill(kP0, Batch(0, 5, 4));
   leader_.truncation_on_fetch = false;

@@ -124,8 +124,8 @@ TEST_F(FetchLaneTest, Ft37_Rel19_ABatchOverTheLogStartIsTakenWhole) {
   ExpectABatchOver12IsTakenWhole();
 }
 
-// What happened: after an unclean election our end lay inside a batch of the new leader, whose log began right there;
-// the batch was refused again and again.
+// After an unclean election our log can end inside a batch of the new leader, just where the leader's log starts. Every
+// fetch returns that same batch, so refusing it would stall the partition.
 TEST_F(FetchLaneTest, Ft37_Inv30_ABatchOverTheLeadersLogStartIsTakenWholeWhenAllOfOursIsOlder) {
   Fill(kP0, Batch(0, 12), 12);
   ExpectABatchOver12IsTakenWhole();

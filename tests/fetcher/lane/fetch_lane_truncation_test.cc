@@ -59,7 +59,7 @@ TEST_F(FetchLaneTruncationTest, Ft35_Rel08_Pf23_ADivergenceCutsAndNothingElseOfT
   EXPECT_EQ(Log(kP0).high_watermark(), Offset{12});
 }
 
-// What happened: inside the session the leader had nothing new to tell, and the copy never counted as caught up again.
+// Within a session the leader omits unchanged offsets. Only a full fetch lets the copy count as caught up again.
 TEST_F(FetchLaneTruncationTest, Ft35_AfterACutTheLeaderIsAskedForItsMarksAnew) {
   Fill(kP0, TenOfEach({3, 4}), 20);
   StartWith({kP0});
@@ -73,8 +73,8 @@ TEST_F(FetchLaneTruncationTest, Ft35_AfterACutTheLeaderIsAskedForItsMarksAnew) {
   EXPECT_EQ(Progress(kP0)->Lag(), 0);
 }
 
-// What happened: the checkpoint had an older log start when the files went, and after a power cut the copy ended
-// between the two, as if it had missed records.
+// If the checkpoint still has an older log start offset when the segments are deleted, a power cut can leave the copy
+// ending between the two offsets, as if it had missed records.
 TEST_F(FetchLaneTruncationTest, TheLogStartIsWrittenBeforeAllSegmentsGo) {
   Fill(kP0, TenOfEach({3, 4}), 20);
   ASSERT_TRUE(Log(kP0).MaybeIncrementLogStartOffset(Offset{20}).ok());
@@ -119,7 +119,7 @@ class EndlessDivergenceTest : public FetchLaneTruncationTest {
   VirtualClock clock_;
 };
 
-// What would happen: a full fetch of every partition of the lane for each time round.
+// Each divergence costs a full fetch of every partition of the lane, so the pauses between them must grow.
 TEST_F(EndlessDivergenceTest, Rel20_IsAskedForLessAndLessOften) {
   for (const int wait_s : {1, 2, 4}) {
     GiveAndTakeBack();
@@ -149,7 +149,7 @@ TEST_F(FetchLaneTruncationTest, Ft35_ACutInSeveralStepsIsNotHeldUp) {
   EXPECT_EQ(AskedAt(kP0), 10);
 }
 
-// KAFKA-15510, KAFKA-10554: with the epoch, an empty answer took away the means to find out.
+// KAFKA-15510, KAFKA-10554: the leader needs the last fetched epoch in each request to detect a divergence.
 TEST_F(FetchLaneTruncationTest, Rel15_Pf21_EmptyAnswersKeepTheEpochSoThatADivergenceIsSeenAtOnce) {
   StartWith({kP0});
   Serve({{{.partition = kP0, .records = Batch(0, 10, 4)}}});
@@ -197,8 +197,8 @@ TEST_F(FetchLaneTruncationTest, Ft17_Log103_Pf23_AFallenRecoveryPointIsPersisted
   EXPECT_EQ(Log(kP0).high_watermark(), Offset{10});
 }
 
-// What happened: no records were flushed, so the recovery point did not fall, and the old high watermark stayed in the
-// file. After a kill it counted the next records as committed.
+// No records are flushed here, so the recovery point does not fall. The lower high watermark must still be written, or
+// after a kill the old one would count the next records as committed.
 TEST_F(FetchLaneTruncationTest, Log103_AFallenHighWatermarkIsPersistedToo) {
   Fill(kP0, TenOfEach({3, 4}), 20);
   StartWith({kP0});
@@ -207,7 +207,7 @@ TEST_F(FetchLaneTruncationTest, Log103_AFallenHighWatermarkIsPersistedToo) {
   EXPECT_EQ(events_.persisted[0].high_watermark, Offset{10});
 }
 
-// After an unclean election of very many they were written anew for each, and nothing was fetched meanwhile.
+// An unclean election can truncate many partitions at once, and nothing is fetched while checkpoints are written.
 TEST_F(FetchLaneTruncationTest, Log103_OfAllThatAnAnswerCutsTheCheckpointsAreWrittenOnce) {
   BlockingIoQueue queue;
   for (const TopicPartition& partition : {kP0, kP1}) {
@@ -236,7 +236,7 @@ TEST_F(FetchLaneTruncationTest, Ft15_ATruncationThatCannotBePersistedFailsThePar
   EXPECT_EQ(End(kP0), 20) << "nothing is cut that the checkpoints would still vouch for";
 }
 
-// What happened: a log dir that was full stopped the cuts of the partitions in all others.
+// A full log dir must not stop the truncation of partitions in other log dirs.
 TEST_F(FetchLaneTruncationTest, Ft08_Inv23_WhereOneCannotBePersistedTheOthersOfTheAnswerAreCut) {
   BlockingIoQueue queue;
   auto elsewhere =
@@ -330,7 +330,7 @@ TEST_F(FetchLaneTruncationTest, Ft13_AfterAnotherErrorTheEpochIsLookedUpAgain) {
   EXPECT_THAT(events_.failed, IsEmpty());
 }
 
-// What happened: nothing was reported, neither to people nor to the control thread, which would refresh the metadata.
+// The user gets a notice, and the control thread gets a report so that it refreshes the metadata.
 TEST_F(FetchLaneTruncationTest, Ft13_APartitionThatALookUpLeavesOutIsReportedAndAskedAboutAgain) {
   Fill(kP0, TenOfEach({3}));
   LookUpsAnswer({{}, {}, {Ends(kP0, 3, 10)}});
@@ -365,8 +365,8 @@ TEST_F(FetchLaneTruncationTest, Ft10_RecordsWithoutAnEpochAreCutToTheHighWaterma
   EXPECT_THAT(leader_.epoch_look_ups, IsEmpty());
 }
 
-// What happened: after a restart old metadata named the leader of an epoch before the log's last; it knew of no such
-// epoch, and all above the high watermark was cut, though the true leader had it.
+// After a restart, stale metadata can name the leader of an epoch before the log's last. That broker does not know the
+// last epoch, so trusting it would truncate records above the high watermark that the true leader has.
 TEST_F(FetchLaneTruncationTest, Inv14_NothingIsCutOnTheWordOfALeaderOlderThanTheLog) {
   Fill(kP0, Batch(0, 10, 6), 4);
   Start();
@@ -379,7 +379,7 @@ TEST_F(FetchLaneTruncationTest, Inv14_NothingIsCutOnTheWordOfALeaderOlderThanThe
   RunUntilAskedAt(kP0, 10);
 }
 
-// What happened: a divergence at our very end was asked about again with every answer.
+// A divergence at our log end offset truncates nothing, so only the pause keeps it from recurring in a busy loop.
 TEST_F(FetchLaneTruncationTest, Bad15_ADivergenceThatChangesNothingIsAskedAboutAfterAPause) {
   config_.replica_fetch_backoff = std::chrono::hours(1);
   Fill(kP0, TenOfEach({3, 4}), 5);
@@ -391,7 +391,7 @@ TEST_F(FetchLaneTruncationTest, Bad15_ADivergenceThatChangesNothingIsAskedAboutA
   EXPECT_EQ(AskedAt(kP1), 0);
 }
 
-// What happened: each look-up of a log that its own retention had trimmed wrote the checkpoint files.
+// A log start offset that local retention has raised is no reason to write checkpoints at each epoch look-up.
 TEST_F(FetchLaneTruncationTest, Log103_WhereNothingIsCutNoCheckpointIsWritten) {
   Fill(kP0, TenOfEach({3, 4}), 20);
   ASSERT_TRUE(Log(kP0).MaybeIncrementLogStartOffset(Offset{10}).ok());

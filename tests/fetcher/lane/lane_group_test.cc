@@ -175,7 +175,7 @@ TEST_F(LaneGroupTest, TheIdleLaneWaitsForQuietOnesForAMomentOnly) {
   EXPECT_FALSE(Leader(LaneKind::kIdle).waiting());
   clock_.Advance(kArrivalsWithin);
   RunUntil([&] { return Leader(LaneKind::kIdle).waiting(); });
-  // What happened: they were transferred all the same, and fetched by nobody until the long poll had ended.
+  // The long poll has begun. A partition transferred now would not be fetched until it ends, so kP0 stays.
   Serve(LaneKind::kTail, {});
   RunUntilIn(LaneKind::kTail, kP0);
 }
@@ -195,8 +195,8 @@ TEST_F(LaneGroupTest, WhatIsAddedDuringALongPollBeginsInTheTail) {
   RunUntilIn(LaneKind::kTail, kP1);
 }
 
-// What happened: an answer to a question came while its partition was about to leave, and another's records were
-// written. The lane that it left asked for it on, at an offset that never was right again.
+// The response to an epoch look-up can arrive while its partition is about to leave and another one's records are being
+// written. If the partition left then, its old lane would keep fetching it at a stale offset.
 TEST_F(LaneGroupTest, Inv22_APartitionThatIsAskedAboutDoesNotLeave) {
   config_.flush_mode = FlushMode::kDurable;
   StartWith({kP0, kP1});
@@ -231,7 +231,7 @@ TEST_F(LaneGroupTest, Inv22_APartitionThatIsAskedAboutDoesNotLeave) {
   RunUntilIn(LaneKind::kTail, kP1);
 }
 
-// What happened: a partition that was to change lanes during an fsync was fetched by none until the disk was done.
+// The new lane fetches the partition while the fsync still runs. Only a removal has to wait for the disk.
 TEST_F(LaneGroupTest, Inv23_AnFsyncDoesNotHoldUpATransfer) {
   TransferDuringAnFsync();
   Serve(LaneKind::kTail, News(kP0, 2));

@@ -75,7 +75,7 @@ TEST_F(ResponseSizeTest, TheBoundNeedNotBeAPowerOfTwo) {
   EXPECT_EQ(size.bytes(), 10'000'000);
 }
 
-// What happened: a response that the link was too slow for was requested again and again.
+// The link may be too slow for a large response, and then a request of the same size fails again and again.
 TEST_F(ResponseSizeTest, AFailureMakesItSmallAgain) {
   RateAfter(milliseconds(50), 1'000'000, 10);
   size_.OnFailure();

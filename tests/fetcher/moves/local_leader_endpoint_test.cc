@@ -195,8 +195,8 @@ TEST_F(MoverTest, Ad06_ALogThatIsBeingHandedOverIsWaitedFor) {
   RunUntilEqual();
 }
 
-// What happened: that nobody had the log just then was told as a high watermark of nothing, which kept the move from
-// going on for a second.
+// While no thread owns the log, the last known high watermark still holds. Reporting an empty one instead would stall
+// the move for a second.
 TEST_F(MoverTest, Ad06_ALogOnItsWayBetweenTwoThreadsLosesNothingThatWasTold) {
   Append(*current_, 3);
   current_->UpdateHighWatermark(Offset{3});

@@ -95,7 +95,7 @@ TEST_F(LogDirMovesTest, Ad04_ManyMoveOneAfterTheOther) {
   RunUntil([this] { return follower_->Snapshot().records == 21 + 6; });
 }
 
-// What happened: the future log never had the epoch of records that were gone, and the move never ended.
+// The future log cannot get the leader epoch of records that are deleted, so the move must end without it.
 TEST_F(LogDirMovesTest, Ad08_ALogThatRetentionHasEmptiedMovesToo) {
   log_config_ = LogConfig{};  // the records are of 1970
   HostedPartition& leader = FollowOne();
@@ -106,7 +106,7 @@ TEST_F(LogDirMovesTest, Ad08_ALogThatRetentionHasEmptiedMovesToo) {
   RunUntil([this] { return follower_->Snapshot().records == 4; });
 }
 
-// What happened: no move ended while some partition was without a leader, or no broker answered.
+// A move copies between local log dirs, so it needs neither a leader nor any other broker.
 TEST_F(LogDirMovesTest, Ad08_AMoveEndsWhileTheLeaderIsLost) {
   FollowOne();
   StopServing();
@@ -166,7 +166,7 @@ TEST_F(SlowMovesTest, Ad01_AWishThatIsWithdrawnEndsItsMove) {
   EXPECT_FALSE(FutureIn(1));
 }
 
-// What happened: compaction removed a tombstone that the future log did not have yet, but that log had the record.
+// Compaction could remove a tombstone that the future log still lacks, while that log has the deleted record.
 TEST_F(SlowMovesTest, Ad01_ALogIsNotCompactedWhileItMoves) {
   const auto paused = [this] { return copies_->Find({"t", 0})->compaction_paused(); };
   BeginMove(1);
@@ -214,7 +214,7 @@ TEST_P(ThreadsOfMovesTest, Ad02_Ad04_AThreadMovesOneAtATimeByName) {
 }
 INSTANTIATE_TEST_SUITE_P(OneAndTwo, ThreadsOfMovesTest, testing::Values(1, 2));
 
-// What happened: the move could not go on, was given up, and what was copied deleted.
+// The move cannot continue while that disk is offline, but it keeps what it has copied and resumes later.
 TEST_F(SlowMovesTest, Inv23_Pf33_AFutureLogOutlivesAStartWithoutTheDiskOfTheCurrentOne) {
   BeginMove(1);
   StopAndClose();
@@ -254,7 +254,7 @@ TEST_F(SlowMovesTest, Ad01_TheNextProcessGoesOnWithAMove) {
   EXPECT_EQ(follower_->Snapshot().moving, 0u);
 }
 
-// What happened: SIGHUP for another setting dropped what an earlier process had moved so far.
+// A SIGHUP for another setting repeats the wishes. That must not discard what an earlier process has moved.
 TEST_F(SlowMovesTest, Ad01_ToBeToldTheSameWishesWithdrawsNoMove) {
   BeginMove(1);
   StopAndClose();
@@ -267,8 +267,8 @@ TEST_F(SlowMovesTest, Ad01_ToBeToldTheSameWishesWithdrawsNoMove) {
   RunUntilMoved(1);
 }
 
-// What happened: only a move whose own append failed was given up. What waited, or had nothing to write, was tried for
-// ever, and a run until caught up never ended.
+// A move that waits or has nothing to write never sees an append fail. It must still end when its disk goes offline, or
+// a run until caught up never ends.
 TEST_F(SlowMovesTest, Ad01_Pf33_AMoveThatWritesNothingIsGivenUpWhenItsDiskFails) {
   BeginMove(1);
   broken_ = true;

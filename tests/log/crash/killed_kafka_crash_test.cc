@@ -102,7 +102,7 @@ class KilledKafkaCrash : public testing::Test {
   const size_t kBatchBytes = MakeBatch({}).size();
 };
 
-// What happened: a start was killed before its first flush, and the next one removed all behind the first hole.
+// Even if a start is killed before its first flush, the next one must keep the segments after the first hole.
 TEST_F(KilledKafkaCrash, Inv18_HolesStayWheneverAStartDies) {
   SimulatedDisk disk;
   ASSERT_NO_FATAL_FAILURE(LeaveLogOfKilledBroker(disk));

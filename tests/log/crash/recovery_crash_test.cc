@@ -66,8 +66,8 @@ TEST_P(RecoveryCrash, Inv18_Rel40_Rel41_ARecoveryThatDiesLeavesTheSameLogToTheNe
   }
 }
 
-// What happened: the epochs were made anew one by one. A crash left only the first of them; the next start found that
-// one and, from its own scan, the last one right, and never missed those between.
+// Rebuilt epochs are written in one step. If a crash could leave only the first, the next start would find that one
+// and, by its own scan, the last one correct, and would not notice that those between are missing.
 TEST(EpochRecoveryCrash, Inv18_Rel07_EpochsAreMadeAnewAllAtOnce) {
   SimulatedDisk disk;
   const std::filesystem::path directory = "/disk/orders-0";
