@@ -79,8 +79,8 @@ TEST_F(DelayedOperationTest, Pg01_CompletesAtItsDeadline) {
   EXPECT_EQ(clock_.NextAlarm(), std::nullopt) << "nothing waits, so nothing wakes the thread";
 }
 
-// What happened: a large batch was still being written when the leadership ended. The produce then waited for its whole
-// timeout, and so did the change of the role.
+// The leadership can end while a large batch is still being written. The produce must then end at once, or it and the
+// change of the role wait for its whole timeout.
 TEST_F(DelayedOperationTest, AConditionThatHoldsAlreadyDoesNotWait) {
   DelayedOperation operation([](const PartitionChange&) { return true; });
   Begin(operation);
@@ -260,7 +260,7 @@ struct CountedWrite {
   void Settle() const { ++*looks; }
 };
 
-// What happened: each fetch of a follower looked at all writes that waited, and with 20,000 of them it took a second.
+// The cost of a follower's fetch must not grow with the number of writes that wait.
 TEST_F(ReplicatedPartitionTest, AFetchLooksOnlyAtTheWritesItCommits) {
   constexpr int kWrites = 100;
   int looks = 0, ended = 0;
@@ -290,8 +290,8 @@ TEST_F(ReplicatedPartitionTest, Lf15_AProduceEndsWithTheLeadership) {
   EXPECT_EQ(Produced(), KafkaError::kNotLeaderOrFollower);
 }
 
-// What happened: the next leader waited for the other partitions of a request, and their ISR could not shrink
-// meanwhile.
+// The next leader must not wait for the other partitions of a request, because their ISR cannot shrink during that
+// wait.
 TEST_F(ReplicatedPartitionTest, Pg15_APartitionCanLeaveWhileOthersOfItsRequestWait) {
   ASSERT_TRUE(RunToEnd(catalog_->AddPartitions(topic_, 2, queue_)).ok());
   topic_.Find(1)->replicas.Lead({{kSelf, kInSync}, {kSelf, kInSync}, 1}, Offset{0}, true, clock_.Now());

@@ -43,7 +43,7 @@ TEST_F(InSyncReplicasTest, TheHighWatermarkWaitsForTheSlowestInSync) {
   EXPECT_EQ(HighWatermark(50), 100) << "broker 3 is not in sync";
 }
 
-// What happened: a broker died, and producers with acks=all waited for replica.lag.time.max.ms.
+// Otherwise producers with acks=all wait for replica.lag.time.max.ms after a broker dies.
 TEST_F(InSyncReplicasTest, TheHighWatermarkDoesNotWaitForADeadFollower) {
   Fetch(k2, 100);
   end_ = Offset{110};

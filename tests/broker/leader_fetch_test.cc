@@ -3,7 +3,7 @@
 namespace slipstream {
 namespace {
 
-// What happened: after a move of the leadership clients heard that the topic does not exist.
+// After the leadership moves, a client must look for the new leader and not conclude that the topic is gone.
 TEST_F(LeaderFetchTest, WhoeverAsksForAPartitionOfAnotherBrokerLooksForItsLeader) {
   const HostedTopic& topic = Create("t");
   catalog_->KnowOthers([](const std::string&, const Uuid&, int32_t partition) { return partition == 7; });
@@ -130,7 +130,7 @@ TEST_F(LeaderFetchTest, Ld08_TheFirstBatchComesWholeAndNothingElseIsCut) {
   EXPECT_EQ(Batches(response->responses[0].partitions[2]), std::vector<int64_t>{0});
 }
 
-// What happened: a request that named one partition 65,000 times had it looked up on the disk as often.
+// A request can name a partition thousands of times, so a full response must end the lookups on the disk.
 TEST_F(LeaderFetchTest, Bad02_WhatHasNoRoomInTheAnswerIsNotLookedUp) {
   HostedTopic& topic = Create("t", 2);
   for (const int32_t p : {0, 1}) Append(*topic.Find(p), 1);
@@ -252,8 +252,8 @@ TEST_F(ParkedFetchTest, StopEndsTheWait) {
   EXPECT_TRUE(answered_);
 }
 
-// What happened: a fetch stayed parked, and its connection open, for its whole wait though nobody waited for the
-// answer.
+// Nobody reads the response after the client has left. The fetch must not stay parked, with its connection open, for
+// the rest of its wait.
 TEST_F(ParkedFetchTest, AClientThatLeavesEndsTheWait) {
   HostedTopic& topic = Create("t");
   Begin(Waiting(topic, 1));

@@ -106,8 +106,8 @@ TEST_F(GenerateRecordsTest, GoesOnWhereATopicEnds) {
   EXPECT_EQ(topic->Find(0)->log.log_end_offset().value, 2 * end.value);
 }
 
-// What happened: the file knew the epoch of the start only, so that the next start gave the last generated one again,
-// to other records.
+// The epoch file covers the generated epochs as well as the epoch of the start. Otherwise the next start could use a
+// generated epoch again for other records.
 TEST_F(GenerateRecordsTest, NoGeneratedEpochIsGivenTwiceThoughAPowerCutTookItsRecords) {
   ASSERT_TRUE(Generate({.topic = "demo", .partitions = 2, .bytes = 100'000}).ok());
   for (const auto& [number, partition] : catalog_->Find("demo")->partitions) {
@@ -119,7 +119,7 @@ TEST_F(GenerateRecordsTest, NoGeneratedEpochIsGivenTwiceThoughAPowerCutTookItsRe
     EXPECT_EQ(partition->leader_epoch, LeaderEpoch{3});
 }
 
-// What happened: the number asked for was dropped without a word.
+// The requested number of partitions is never silently ignored: the error names both numbers.
 TEST_F(GenerateRecordsTest, ATopicWithAnotherNumberOfPartitionsIsAnError) {
   ASSERT_TRUE(Generate({.topic = "demo", .partitions = 2, .bytes = 100'000}).ok());
   const Offset end = catalog_->Find("demo")->Find(0)->log.log_end_offset();

@@ -53,7 +53,7 @@ class LeaderLimitsTest : public LeaderTest {
   }
 };
 
-// What happened: the next DescribeConfigs ended the process, and so did each one after a restart.
+// DescribeConfigs must be able to encode every stored value, and a string holds at most 32,767 bytes.
 TEST_F(LeaderLimitsTest, ASettingGrowsNoLongerThanAResponseHolds) {
   Create("t");
   EXPECT_EQ(Change(ConfigOperation::kAppend, PairsFrom(10'000)).error_code, KafkaError::kNone);
@@ -79,7 +79,7 @@ TEST_F(LeaderLimitsTest, AStoredValueThatNoResponseHoldsIsAnErrorOfItsTopic) {
   EXPECT_EQ(Describe({"t"}).results.at(0).error_code, KafkaError::kNone);
 }
 
-// What happened: 40,000 times the same topic took 420 MB.
+// Repeating a name in a request must not multiply the memory that the response takes.
 TEST_F(LeaderLimitsTest, WhatIsNamedTwiceIsDescribedOnce) {
   Create("t");
   EXPECT_THAT(Describe(std::vector<std::string>(1'000, "t")).results, SizeIs(1));
@@ -112,7 +112,7 @@ TEST_F(LeaderLimitsTest, WhatIsNamedTwiceIsNotChanged) {
   EXPECT_EQ(catalog_->Find("t")->partitions.size(), 1u);
 }
 
-// What happened: 1,500 new names kept everybody else waiting for 33 s.
+// Creating many topics takes seconds, so it must give the thread to other clients in between.
 TEST_F(LeaderLimitsTest, OthersAreServedWhileTopicsAreCreated) {
   std::vector<NewTopic> wanted;
   for (int i = 0; i < 100; ++i) wanted.push_back({.name = absl::StrCat("t", i)});

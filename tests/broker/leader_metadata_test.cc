@@ -83,8 +83,8 @@ TEST_F(LeaderMetadataTest, TopicsAreFoundByNameAndById) {
   EXPECT_EQ(catalog_->Find("absent"), nullptr);
 }
 
-// What happened: of a directory and its copy the one last by name answered for both, and took what was written to
-// either.
+// A copied directory has the topic id of its original. If the leader started with both, one topic would serve the reads
+// and take the writes of the other.
 TEST_F(LeaderMetadataTest, Log48_TwoTopicsWithOneIdStopTheStart) {
   Create("a");
   Create("b");
@@ -205,7 +205,7 @@ TEST_F(LeaderMetadataTest, CreateTopicsRefusesWhatCannotBe) {
   EXPECT_EQ(catalog_->Find("n")->partitions.size(), 1u);
 }
 
-// What happened: the bound held for each topic of a request, and not for assignments.
+// The bound applies to the sum over all topics of the request, and explicit assignments count too.
 TEST_F(LeaderMetadataTest, CreateTopicsBoundsThePartitionsOfARequest) {
   const auto topic = [](const char* name, int32_t partitions) {
     return CreatableTopic{

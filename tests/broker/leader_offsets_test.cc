@@ -94,8 +94,8 @@ TEST_F(LeaderOffsetsTest, Log154_Ad10_BothEndsInEveryVersion) {
   EXPECT_EQ(ListOne(Timestamp{-9}).error_code, KafkaError::kUnsupportedVersion);
 }
 
-// What happened: the end told was the high watermark whatever the isolation, so that a consumer of committed records
-// that reads until it stands at the end waited as long as any transaction was open.
+// With read_committed the latest offset is the last stable offset. With the high watermark, a consumer that reads to
+// the end would wait for as long as any transaction is open.
 TEST_F(LeaderOffsetsTest, Log154_WhoReadsCommittedRecordsIsToldAnEndThatItReaches) {
   HostedTopic& topic = Create("t");
   HostedPartition& partition = *topic.Find(0);
@@ -196,8 +196,8 @@ TEST_F(LeaderOffsetsTest, Ec05_Ld12_Ad10_WhereAnEpochEnds) {
   }
 }
 
-// What would happen: a request of a megabyte names a partition ten thousands of times, and each is a search in its
-// files.
+// A request of one megabyte can name a partition tens of thousands of times, and each lookup is a search in the
+// partition's files.
 TEST_F(LeaderOffsetsTest, Bad02_APartitionThatIsNamedTwiceIsLookedUpOnce) {
   Create("t");
   ListOffsetsRequest request;

@@ -148,7 +148,7 @@ TEST_F(LeaderProduceTest, Log80_ARetriedBatchIsStoredOnce) {
   EXPECT_EQ(topic.Find(0)->log.log_end_offset(), Offset{4});
 }
 
-// What happened: producers were known in memory only, so a batch whose response was lost in a restart was stored twice.
+// A restart can lose the response to a stored batch, so the leader must recover its producers from the disk.
 TEST_F(LeaderProduceTest, Log80_ABatchRetriedAfterARestartIsStoredOnce) {
   constexpr int kInFlight = 5;
   const int64_t now = SystemClock().WallTime().value;

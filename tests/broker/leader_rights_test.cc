@@ -157,7 +157,7 @@ TEST_F(LeaderRightsTest, DeletingAndManagingNeedRightsOfTheirOwn) {
   EXPECT_TRUE(dirs->results.empty());
 }
 
-// What happened: who had no rights could have much described, changed or created before anybody looked.
+// The leader checks the client's permissions before it describes, changes or creates anything.
 TEST_F(LeaderRightsTest, WithoutARightNothingIsDone) {
   const auto topic_error = [&](auto request, int16_t version, auto answers) {
     const auto response = Call(request, version);

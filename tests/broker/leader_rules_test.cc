@@ -57,7 +57,7 @@ class LeaderRulesTest : public LeaderTest {
   std::string name_;  // of the last topic
 };
 
-// What happened: with -1 in the header a search by time found nothing, and with 0 retention deleted new records.
+// The header is corrected: with -1 a search by time finds nothing, and with 0 retention deletes new records.
 TEST_F(LeaderRulesTest, Log78_TheLargestTimestampComesFromTheRecords) {
   HostedPartition& partition = TopicWith({});
   const std::string large(600'000, 'v');  // three of them are checked piece by piece
@@ -186,7 +186,7 @@ class LeaderFlushTest : public LeaderRulesTest {
   std::deque<Write> writes_;
 };
 
-// What happened: with flush.messages=1 a power cut took all of 200 confirmed records.
+// With flush.messages=1 a write is confirmed only after its fsync, so that a power cut loses no confirmed record.
 TEST_F(LeaderFlushTest, Log96_AllThatWaitShareTheNextFsync) {
   HostedPartition& partition = Prepared({{"flush.messages", "1"}});
   Begin(-1);

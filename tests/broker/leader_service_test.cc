@@ -122,8 +122,8 @@ struct FillWithLongest {
   }
 };
 
-// What happened: a setting's name of 32 KiB went into the error message of CreateTopics, and the encoder ended the
-// process.
+// An error message can quote a string of the request, such as a setting's name of 32 KiB. The message must still fit
+// into the response, or the encoder ends the process.
 TEST_F(LeaderServiceTest, Bad04_TheLongestStringsAreAnsweredInEveryVersion) {
   const auto call = [this]<class Request>(std::type_identity<Request>) {
     Request request;
@@ -161,8 +161,8 @@ TEST_F(LeaderServiceTest, Bad04_TheLongestStringsAreAnsweredInEveryVersion) {
   }
 }
 
-// What could happen: a request of a few megabytes that names one large topic over and over asks for an answer above
-// 2 GiB, and the encoder ends the process.
+// A request of a few megabytes can name one large topic over and over. A response for each mention would exceed 2 GiB,
+// and the encoder would end the process.
 TEST_F(LeaderServiceTest, Bad02_WhatIsNamedOftenIsAnsweredOnce) {
   Create("t", 3);
   MetadataRequest metadata;
@@ -202,7 +202,7 @@ TEST_F(LeaderServiceTest, CoordinatesAllGroupsItself) {
   }
 }
 
-// What happened: librdkafka retried INVALID_REQUEST until init_transactions timed out.
+// librdkafka retries INVALID_REQUEST until init_transactions times out, so the leader sends another error.
 TEST_F(LeaderServiceTest, TransactionalIdsGetAnErrorThatIsNotRetried) {
   FindCoordinatorRequest request;
   request.key_type = 1;

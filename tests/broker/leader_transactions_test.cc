@@ -180,7 +180,7 @@ TEST_F(LeaderTransactionsTest, Log80_ANewProducerBeginsItsTransactionAtSequenceZ
   EXPECT_EQ(Produce(5, kAddsItself), KafkaError::kNone) << "an older client goes on counting after its state expired";
 }
 
-// What happened: the marker was refused, so read_committed consumers waited for ever.
+// If the leader refuses the marker of producer epoch 32767, read_committed consumers wait forever.
 TEST_F(LeaderTransactionsTest, Log81_ATransactionOfTheLastEpochCanEnd) {
   constexpr int16_t kLast = 32767;
   EXPECT_EQ(Produce(0, kLeaderAdds, kLast), KafkaError::kNone);
@@ -189,7 +189,7 @@ TEST_F(LeaderTransactionsTest, Log81_ATransactionOfTheLastEpochCanEnd) {
   EXPECT_EQ(log().last_stable_offset(), Offset{2});
 }
 
-// What happened: the process ended with a failed check.
+// The epoch comes from outside, so an invalid one is an error of the request and must not end the process.
 TEST_F(LeaderTransactionsTest, AMarkerWithoutAnEpochIsRefused) {
   EXPECT_EQ(End(Marker(true, -1)), KafkaError::kInvalidRequest);
   EXPECT_EQ(log().log_end_offset(), Offset{0});

@@ -14,7 +14,7 @@
 namespace slipstream {
 namespace {
 
-// What happened: the thread that serves clients removed the files itself, up to a second per GB.
+// Removing files can take a second per GB, so the thread that serves clients leaves it to the queue.
 TEST(LedLogMaintenanceTest, MaintenanceGoesOnWhileADeletedTopicIsRemoved) {
   TempDir dir;
   asio::io_context io;

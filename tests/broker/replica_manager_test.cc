@@ -327,7 +327,7 @@ TEST_F(ReplicaManagerTest, OnlyAFullDiskLetsALogGoBeforeItsFence) {
   }
 }
 
-// What happened: the replica failed, and its partition had no leader until the broker started again.
+// The replica leads even if it cannot write its new epoch. A later flush writes the epoch file.
 TEST_F(ReplicaManagerTest, AFullDiskTakesNoLeaderAway) {
   Become({State(0, kOwnId, 0, 0)});
   io_.before_write = [](const std::filesystem::path&) { return absl::ResourceExhaustedError("no space left"); };
@@ -342,7 +342,7 @@ TEST_F(ReplicaManagerTest, AFullDiskTakesNoLeaderAway) {
   EXPECT_EQ(saved->latest_epoch(), LeaderEpoch{1});
 }
 
-// What would happen: the controller took this broker for the leader, and clients found none until it started again.
+// The controller takes this broker for the leader, so clients find no leader unless the broker tries again.
 TEST_F(ReplicaManagerTest, APartitionThatFoundNoSpaceIsLedOnceThereIsSome) {
   Close();
   context_.restart();
@@ -383,8 +383,8 @@ TEST_F(ReplicaManagerTest, AnotherTopicIdLeavesTheWaitingStateAlone) {
   EXPECT_EQ(logs_->Find({"t", 0})->topic_id(), kTopicId);
 }
 
-// What happened: the follower had caught up and was about to join the ISR, and the high watermark waited for it for
-// ever.
+// The high watermark waits for a follower that has caught up and is about to join the ISR. That wait ends after
+// replica.lag.time.max.ms without a fetch.
 TEST_F(ReplicaManagerTest, AFollowerThatStopsBeforeItJoinsTheIsrHoldsNothingUp) {
   Close();
   context_.restart();
@@ -498,7 +498,7 @@ class Leader final : public ServedLeaderTest {
   void TestBody() override {}
 };
 
-// What happened: it failed for good, because records were missing that its leader had deleted while it was away.
+// The leader may delete records while a replica is away. The replica then resumes at the leader's log start offset.
 TEST_F(ReplicaManagerTest, AReplicaThatMissedDeletedRecordsGetsInSyncAgain) {
   Leader leader;
   ASSERT_TRUE(logs_->BelongToCluster(leader.catalog_->cluster_id()).ok());

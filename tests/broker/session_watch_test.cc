@@ -200,7 +200,7 @@ TEST_F(SessionOfFetchesTest, Ld04_ABrokerThatIsNoReplicaGetsAnError) {
   EXPECT_EQ(parked_response_.responses[0].partitions[0].error_code, KafkaError::kUnknownLeaderEpoch);
 }
 
-// What happened: a follower that fetched from beyond the leader's log end counted as one that has all records.
+// A follower that fetches beyond the leader's log end offset must not count as one that has all records.
 // PF-22
 TEST_F(SessionOfFetchesTest, Ld09_AFetchOutsideTheLogIsNoProgress) {
   Append(*topic_.Find(0), 2);

@@ -71,7 +71,7 @@ class TopicCatalogTest : public ::testing::Test {
 
 class HalfMadeTopic : public TopicCatalogTest, public ::testing::WithParamInterface<const char*> {};
 
-// What happened: the partitions made so far stayed, with a topic id that the next attempt did not know.
+// Partitions that a failed attempt leaves would have a topic id that the next attempt does not know.
 TEST_P(HalfMadeTopic, IsTakenBackAndCanBeMadeAgain) {
   Spoil("t-2", GetParam());
   const absl::Status failed = Create("t", 4).status();
@@ -113,8 +113,8 @@ TEST_F(TopicCatalogTest, ALeaderEpochIsNotedBeforeItBegins) {
   EXPECT_EQ(partition.leader_epoch, LeaderEpoch{1});
 }
 
-// What happened: a copy was led and written to in the epoch that its source began next. Then it was followed again, and
-// got the source's later records behind its own.
+// If a copy and its source both take writes in the same epoch, a later follow cannot see that they differ. It would
+// append the source's later records after the copy's own.
 TEST_F(TopicCatalogTest, ACopyIsLedInEpochsThatItsSourceWillNotReach) {
   ASSERT_TRUE(catalog_->ElectAll().ok());
   ASSERT_TRUE(Create("t", 1).ok());
@@ -133,7 +133,7 @@ TEST_F(TopicCatalogTest, ACopyIsLedInEpochsThatItsSourceWillNotReach) {
   Open();
 }
 
-// What happened: a leader of 1,500 partitions took 17 s to start, an fsync or two for each.
+// With an fsync or two for each partition in turn, a leader of thousands of partitions is slow to start.
 TEST_F(TopicCatalogTest, Lf02_TheEpochsOfManyPartitionsAreWrittenTogether) {
   constexpr int32_t kMany = 70;
   ASSERT_TRUE(Create("t", kMany).ok());
@@ -147,7 +147,7 @@ TEST_F(TopicCatalogTest, Lf02_TheEpochsOfManyPartitionsAreWrittenTogether) {
   }
 }
 
-// What happened: a thousand changes took 10 s, each with two fsyncs of the same file.
+// All topics share one settings file, and each write of it costs two fsyncs.
 TEST_F(TopicCatalogTest, SettingsOfManyTopicsAreWrittenTogether) {
   std::vector<NewTopic> wanted;
   for (int i = 0; i < 50; ++i) wanted.push_back({.name = absl::StrCat("t", i)});

@@ -12,8 +12,8 @@ using ::testing::SizeIs;
 constexpr Uuid kOrders{1, 1}, kPayments{2, 2};
 constexpr LeaderEpoch kEpoch{4};
 
-// What happened: a broker registered after the controller had sent its followers their requests, and they never
-// fetched.
+// A leader can register after the controller has sent its followers their requests. They need its address from
+// UpdateMetadata before they can fetch.
 TEST(ControllerMessagesTest, TheAddressesOfLiveBrokersReachTheFollowers) {
   UpdateMetadataRequest request;
   request.controller_epoch = 5;

@@ -136,7 +136,7 @@ TEST_F(ControllerServiceTest, SettingsAreCheckedKeptAndChangedOneByOne) {
   EXPECT_THAT(refused.error_message.value_or(""), HasSubstr("unknown topic setting 'retention'"));
 }
 
-// What happened: after a full disk the controller changed nothing any more until it was restarted.
+// After a full disk the controller resumes without a restart, as soon as it can write again.
 TEST_F(ControllerServiceTest, AStateThatCannotBeStoredIsStoredLater) {
   AlterPartitionRequest without_k3;
   without_k3.broker_id = k2;
@@ -206,7 +206,7 @@ TEST_F(ControllerServiceTest, TopicsGetNumPartitionsIfTheClientDoesNotSayHowMany
   EXPECT_THAT(service_->context().PartitionsOf("u"), SizeIs(4));
 }
 
-// What happened: clients that take TOPIC_ALREADY_EXISTS for a success waited for a topic that was about to vanish.
+// Some clients take TOPIC_ALREADY_EXISTS for a success, and would wait for a topic that is about to vanish.
 TEST_F(ControllerServiceTest, ATopicThatIsStillBeingDeletedDoesNotCountAsThere) {
   DeleteTopicsRequest remove;
   remove.topics.push_back({.name = "t"});
@@ -246,7 +246,7 @@ TEST_F(ControllerServiceTest, AnElectionSaysWhyNothingChanged) {
   EXPECT_THAT(Ask(request).replica_election_results, IsEmpty()) << "all preferred leaders lead";
 }
 
-// What happened: it lost records with its power, stayed in the ISR, and led.
+// The broker may have lost records in a power cut, so it must not lead as a member of the ISR.
 TEST_F(ControllerServiceTest, ABrokerThatRestartsAfterTheControllerLeavesTheIsr) {
   RestartController();
   EXPECT_GE(Register(k2), 0);

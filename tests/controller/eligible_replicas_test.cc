@@ -72,7 +72,7 @@ TEST_F(EligibleReplicasTest, El01_AMinimumAboveTheReplicasCountsAsAllOfThem) {
   EXPECT_THAT(Of(kT0).eligible, IsEmpty());
 }
 
-// What happened: the last member of the ISR came back with an empty disk, led, and the others truncated their logs.
+// If the last member of the ISR led with an empty disk, the other replicas would truncate their logs.
 TEST_F(EligibleReplicasTest, El02_AnEmptyLastMemberWaitsForAnEligibleOne) {
   SetMinIsr("2");
   Fail({k3, k2, k1});

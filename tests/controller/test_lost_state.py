@@ -83,7 +83,7 @@ class LostStateTest(ProgramTest):
         self.start_brokers(4, 3)
         self.assert_all_are_kept()
 
-    # What happened: it led, and the two complete replicas truncated their logs to nothing. EL-02
+    # EL-02: It must not lead, or the two complete replicas would truncate their logs to nothing.
     def test_the_last_member_returns_with_an_empty_disk(self):
         self.begin()
         self.check_that_the_last_member_returns_without("2")

@@ -59,7 +59,7 @@ class SubcommandsTest(ProgramTestCase):
         self.assertEqual(run.stdout, "a\tone\nb\ttwo\n")
 
     def test_a_copy_with_records_of_its_own_does_not_get_those_of_the_source_behind_them(self):
-        """What happened: both sides were written to in a leader epoch of the same number, and the copy seemed to be complete."""
+        """Both sides take writes of their own. `follow` must report that, and not take the copy for complete."""
 
         def write_to(name):
             run, address = self.lead(name)
@@ -77,7 +77,7 @@ class SubcommandsTest(ProgramTestCase):
         run.terminate()
 
     def test_a_copy_without_a_partition_belongs_to_no_cluster(self):
-        """What happened: the first try had a wrong port, and the right one was refused because of it."""
+        """A first try with a wrong port copies nothing, so it must not tie the log dir to that cluster."""
         wrong, right = (self.lead(name, "--generate", f"{name}:1:1KB")[1] for name in ("wrong", "right"))
         flags = ("--topic", "right", "--log-dir", self.work / "first-try", "--until", "caught-up")
         self.check(EXIT_CANNOT_START, "follow", "--bootstrap-server", wrong, *flags)

@@ -27,7 +27,7 @@ class ClusterTest(OwnClusterTestCase):
         self.assertEqual(self.wait_until_in_sync("calm", ALL), [2, 1])
         self.assertEqual(sum(self.driver.end_offsets("calm")), 2000)
 
-    # What happened: the new leaders waited for the broker that had gone, for a minute.
+    # The new leaders must not wait for the broker that has gone, which would stall producers for a minute.
     def test_1_producers_go_on_when_the_controller_stops(self):
         self.driver.create_topic("left", [[1, 2, 3]] * 12)
         self.driver.produce("left", 1000)
@@ -155,13 +155,13 @@ class JoinTest(ProgramTestCase):
     def join(self, log_dir, controller):
         return self.start("lead", "--log-dir", self.work / log_dir, "--listen", "127.0.0.1:0", "--join", controller, "--broker-id", 2)
 
-    # What happened: only SIGKILL ended it.
+    # SIGTERM ends the broker cleanly while it still tries to connect.
     def test_a_broker_that_finds_no_controller_can_be_stopped(self):
         lonely = self.join("lonely", f"127.0.0.1:{free_port_range(1)}")
         lonely.wait_for_output("cannot connect")
         self.assertEqual(lonely.terminate(), EXIT_DONE, str(lonely))
 
-    # What happened: a broker took the records of another for its own, and acknowledged ones were gone.
+    # A broker that takes the records of another for its own can lose acknowledged records.
     def test_the_log_dir_of_another_broker_or_cluster_is_refused(self):
         address = f"127.0.0.1:{free_port_range(1)}"
         lead = ("lead", "--listen", address, "--controller", "--log-dir")

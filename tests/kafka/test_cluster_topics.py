@@ -27,7 +27,7 @@ class ClusterTopicsTest(ProgramTestCase):
         cls.start("lead", "--log-dir", cls.work / "0", "--listen", cls.other, "--join", cls.controller, "--broker-id", 0)
         controller.wait_for_output("broker 0 is alive")
 
-    # What happened: KafkaJS gave up at UNKNOWN_TOPIC_OR_PARTITION.
+    # KafkaJS gives up at UNKNOWN_TOPIC_OR_PARTITION.
     def test_a_topic_that_is_created_on_demand_is_not_unknown(self):
         self.assertEqual(error_of_topic(self.controller, "not-wanted", may_create=False), UNKNOWN_TOPIC_OR_PARTITION)
         self.assertIn(error_of_topic(self.controller, "wanted", may_create=True), (NONE, LEADER_NOT_AVAILABLE))

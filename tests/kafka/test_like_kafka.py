@@ -145,7 +145,7 @@ class MembershipTest(LikeKafkaTestCase):
         self.write_to_each(broker)
         return self.lost_after_repair()
 
-    # What happened: the old process fetched on in its successor's name, and 452 confirmed records were lost.
+    # The old process must not fetch in its successor's name: the leader would confirm records that the successor lacks.
     @on_both
     def test_a_replaced_broker_wakes_up(self):
         old = Broker(self, self.kind).start()

@@ -156,7 +156,7 @@ class LinkTest(AuthorizedLinkTestCase):
         self.assertEqual([len(partition["replicas"]) for partition in self.target.driver.describe("growing")], [2, 2])
 
     def test_a_cut_over_ends_after_a_restart(self):
-        """Before, the link started to copy again, and told the user to delete the topic that it had handed over."""
+        """The restarted link must not copy again, or tell the user to delete a topic that it has handed over."""
         self.driver.create_topic("half", [[1]] * 2)
         self.driver.produce("half", 1000)
         config = self.config("half-way")
@@ -267,7 +267,7 @@ class PromoteTest(LinkTestCase):
                 run.kill()
 
     def test_the_targets_replicas_lead_once_the_links_log_dir_is_lost(self):
-        """Only the link was in sync. Before, nobody could read its copies any more, or write to them."""
+        """Only the link is in sync. Promote must still make its copies available for reads and writes."""
         self.driver.create_topic("orphan", [[1]] * 2, cleanup_policy="compact", min_compaction_lag_ms=3600000)
         self.driver.produce("orphan", 1000, keys=10)
         self.leave_transaction_open("orphan-open")
@@ -319,7 +319,7 @@ class PromoteTest(LinkTestCase):
         self.assertEqual(self.target.driver.end_offsets("kept"), [1000])
 
     def test_a_missing_log_dir_is_named_at_once(self):
-        """What happened: promote waited for 60 s, and did not say why."""
+        """Promote says why a partition has no leader, and does not first wait 60 s for one."""
         self.driver.create_topic("halved", [[1]] * 4)
         self.driver.produce("halved", 1000)
         disks = [self.work / f"disk-{number}" for number in (1, 2)]
@@ -376,7 +376,7 @@ class PromoteTest(LinkTestCase):
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
 
     def test_waits_for_the_end_of_a_committed_transaction(self):
-        """Before, the target aborted a transaction whose commit the source had not yet written to the partition."""
+        """The target must not abort a transaction whose commit the source has yet to write to the partition."""
         producer = self.begin_transaction("decided")
         second = self.cluster.add_broker()
         self.driver.reassign("decided", [[1, second]])
@@ -428,7 +428,7 @@ class PromoteTest(LinkTestCase):
         self.assertEqual(self.target.driver.end_offsets("ids"), [200])
 
     def test_ends_whatever_producer_ids_the_source_has(self):
-        """`lead` gives out ids up to 2^62, and an old cluster has had millions of producers. Before, promote took hours, or did not end."""
+        """`lead` gives out ids up to 2^62, and an old cluster has had millions of producers. Promote must end in time with both."""
         source = self.start("lead", "--log-dir", self.work / "aged", "--listen", "127.0.0.1:0", "--auto-create")
         address = source.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
         subprocess.run([program(), "produce", "--bootstrap-server", address, "--topic", "aged"], input=b"of a producer of lead\n" * 100, check=True)

@@ -79,7 +79,7 @@ class MirrorTest(MirrorTestCase):
         self.assert_same_records("alike")
 
     def test_records_that_were_written_again_are_not_doubled(self):
-        """What happened: the copy was taken to end where its last records first were in the source."""
+        """The source has the copy's last records twice. The mirror must not resume after their first occurrence."""
         self.driver.create_topic("replayed", [[1]])
         for _ in range(2):
             self.driver.produce("replayed", 1000, first_timestamp=OLD)
@@ -88,7 +88,7 @@ class MirrorTest(MirrorTestCase):
         self.assertEqual(self.target.driver.end_offsets("replayed"), [2000])
 
     def test_rows_that_come_again_every_night_are_copied_each_time(self):
-        """What happened: the mirror took another load for the one that it had copied, and left out what was between them."""
+        """The mirror must not take a later load of equal rows for the one that it has copied, and skip the records in between."""
         self.driver.create_topic("nightly", [[1]])
         self.driver.produce("nightly", 30, first_timestamp=OLD)
         self.mirror("nightly")
@@ -110,7 +110,7 @@ class MirrorTest(MirrorTestCase):
         self.assertEqual(self.copied("idle"), [13])
 
     def test_no_batch_is_skipped_after_the_target_has_forgotten_the_producer(self):
-        """What happened: it refused a batch as too large, had taken the next one in its place, and the copy went on behind that."""
+        """Such a target can refuse a batch as too large and accept the next one in its place. The refused records must still arrive."""
         self.driver.create_topic("forgotten", [[1]], max_message_bytes=20_000)
         self.driver.produce("forgotten", 1, first_timestamp=OLD)
         run = self.start(*self.mirror_args("forgotten"))
@@ -185,7 +185,7 @@ class MirrorTest(MirrorTestCase):
         self.assertEqual(self.target.driver.end_offsets("expired"), [1010])
 
     def test_records_that_expired_while_the_mirror_ran_are_no_gap(self):
-        """What happened: the target refused a batch, and the mirror no longer knew that it had copied what the source then lacked."""
+        """When the target refuses a batch, the mirror still knows that it has copied the records that the source has deleted since."""
         self.driver.create_topic("emptied", [[1]], max_message_bytes=20_000)
         self.driver.produce_transactions("emptied", [(100, True)], "emptied")
         run = self.start(*self.mirror_args("emptied"))
@@ -198,7 +198,7 @@ class MirrorTest(MirrorTestCase):
         self.assertEqual(run.terminate(), EXIT_DONE, str(run))
 
     def test_a_copy_that_ends_with_a_transaction_goes_on(self):
-        """What happened: the mirror went on with the transaction's producer, and the leader refused each batch."""
+        """The mirror must not resume with the transaction's producer, because the leader would refuse each batch."""
         self.driver.create_topic("marked", [[1]])
         self.driver.produce("marked", 100)
         self.mirror("marked")
@@ -209,7 +209,7 @@ class MirrorTest(MirrorTestCase):
                          self.driver.consume("marked", offsets=False))
 
     def test_joined_batches_fit_the_topics_limit(self):
-        """What happened: small batches were made into one that the topic does not take, and the partition stopped."""
+        """The mirror joins small batches. A result above max.message.bytes must not stop the partition."""
         self.driver.create_topic("limited", [[1]], max_message_bytes=20_000)
         self.driver.produce("limited", 300, size=5_000, properties={"batch.size": "0"})
         self.mirror("limited")
@@ -250,7 +250,7 @@ class MirrorTest(MirrorTestCase):
                          [0, 10, 100])
 
     def test_a_group_gets_what_only_the_target_has_left(self):
-        """What happened: the source had deleted records before the group read them, and it would have skipped them at the target."""
+        """The source deletes records before the group reads them. The target still has them, so the group must not skip them there."""
         self.driver.create_topic("kept-longer", [[1]])
         self.driver.produce("kept-longer", 1000)
         self.mirror("kept-longer")  # a run that does not know the groups
@@ -276,7 +276,7 @@ class MirrorTest(MirrorTestCase):
         self.assertEqual(runs[1].terminate(), EXIT_DONE, str(runs[1]))
         self.assert_same_records("shared")
 
-    # What happened: the target's last records were the first that the source still had, and were copied again.
+    # After a gap the target ends with the first records that the source still has. The next run must recognize them as copied.
     def test_nothing_is_copied_twice_after_a_gap(self):
         self.driver.create_topic("gapped", [[1]])
         self.driver.produce("gapped", 500, size=100)

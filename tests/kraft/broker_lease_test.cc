@@ -61,8 +61,8 @@ TEST_F(BrokerLeaseTest, HeartbeatsNameTheLogDirsThatHaveFailed) {
   EXPECT_THAT(controller_.offline_log_dirs, ElementsAre(kBadDisk));
 }
 
-// What happened: a replaced broker fetched on with epoch -1, which leaders do not check, and so acknowledged records
-// that its successor did not have.
+// Leaders do not check broker epoch -1. A replaced broker that fetched with it would acknowledge records that its
+// successor does not have.
 TEST_F(BrokerLeaseTest, AStaleEpochIsKeptAndEndsTheLease) {
   for (const KafkaError error : {KafkaError::kStaleBrokerEpoch, KafkaError::kBrokerIdNotRegistered}) {
     controller_.heartbeat_error = error;
@@ -75,7 +75,7 @@ TEST_F(BrokerLeaseTest, AStaleEpochIsKeptAndEndsTheLease) {
   }
 }
 
-// What happened: it registered only what the controller of that day knew, and blocked the cluster's next upgrade.
+// A broker that registers only the levels that today's controller knows blocks the cluster's next upgrade.
 TEST_F(BrokerLeaseTest, RegistersFeatureLevelsThatTheControllerDoesNotKnow) {
   Start();
   EXPECT_THAT(controller_.registrations.at(0).features, testing::Contains(BrokerFeature{"metadata.version", 7, 33}));

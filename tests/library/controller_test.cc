@@ -110,7 +110,7 @@ Replicas::Stored LogUpTo(int64_t end) {
   return {.partition = {"orders", 0}, .topic_id = {1}, .log_end = end, .log_dir = {}, .epoch_starts = {{0, 0}}};
 }
 
-// What happened: the last member of the ISR came back with an empty disk, led, and the others truncated their logs.
+// The last member of the ISR may return with an empty disk. If it led, the others would truncate their logs.
 TEST(ControllerTest, AnUncleanLastMemberWaitsForAnEligibleReplica) {
   State state = AfterAllHaveDied(2);
   EXPECT_THAT(state.eligible, ElementsAre(2));

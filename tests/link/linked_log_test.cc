@@ -66,7 +66,7 @@ TEST_F(LinkedLogTest, AFollowerGetsALargeBatchFromMemoryAndAConsumerFromTheFile)
   EXPECT_TRUE(partition_.recent.empty()) << "the follower has it";
 }
 
-// What happened: the log began with the first batch, so a group's committed offset below it was out of range.
+// If the log began with the first batch, a group's committed offset below that batch would be out of range.
 TEST_F(LinkedLogTest, BeginsWhereACompactedSourceDoes) {
   ASSERT_EQ(Append(BatchAt(150, 40, 30), 0), absl::OkStatus());
   EXPECT_EQ(partition_.log.log_start_offset(), Offset{0});
@@ -132,7 +132,7 @@ TEST(LinkedLog, GoesOnWhereOnlyTheCopyWasCompacted) {
   EXPECT_FALSE(continues(before_hole, {.base_offset = 15, .record_count = 9}));
 }
 
-// What happened: both clusters had a marker at the same offset, and other records before it.
+// Both clusters can have a marker at the same offset and different records before it.
 TEST_F(LinkedLogTest, ComparesTheLastRecordsAndNotTheMarkersBehind) {
   const auto records = [](int64_t offset, uint8_t fill) { return MakeBatch({.base_offset = offset, .fill = fill}); };
   const auto marker = [](int64_t offset, int16_t type) {

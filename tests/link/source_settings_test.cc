@@ -10,7 +10,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-// What happened: a topic that the source's brokers compact was deleted by time after the cut-over.
+// A topic that is compacted by a setting of the source's brokers must not be deleted by time after the cut-over.
 TEST(SettingsAfterCutOver, DeleteNoMoreThanTheSourceDid) {
   const auto of_brokers = [](const char* value) { return DescribedSetting{.value = value, .inherited = value}; };
   const auto own = [](const char* value, const char* inherited) {

@@ -136,7 +136,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(gate.seen, 0)
 
     def test_a_run_without_news_waits_for_nothing(self):
-        """What happened: it always waited 2 s at its end, for notes that were stored already."""
+        """The notes are stored already, so the run has no reason to wait for them at its end."""
         target = self.lead("at-rest")
 
         def seconds():
@@ -156,7 +156,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertRegex(lacking.stderr, "beginning: .*more records.*begins later")
 
     def test_a_group_gets_its_place_in_a_copy_that_begins_later(self):
-        """What happened: it got none until the first record came, and a message said that its records were not at the target."""
+        """The group gets its offset before the first record is copied, and the mirror does not warn about it."""
         source, target = self.lead("read", "--auto-create"), self.lead("unread")
         self.produce(source, "novel", *"abcdef")
         reader = self.start("-b", source, "-G", "readers", "-X", "auto.offset.reset=earliest", "-c", "3", "novel", command="kcat")
@@ -242,7 +242,7 @@ class MirrorRunsTest(ProgramTestCase):
         return [line.split("\t")[-1] for line in self.records(address, topic)]
 
     def test_a_failback_after_the_old_source_has_deleted_records(self):
-        """What happened: it waited for ever, because the place where both clusters are alike last had expired."""
+        """The failback must end even if the last records that both clusters have in common have expired."""
         old, new = self.fail_over("expired")
         self.produce(new, "expired", "new")
         self.delete_records("expired-old", old, "expired", 3)
@@ -252,7 +252,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(self.values(old, "expired"), ["new"])
 
     def test_a_failback_after_the_new_source_has_deleted_records(self):
-        """What happened: nobody heard of the records that only the old source had."""
+        """The mirror still reports the records that only the old source has."""
         old, new = self.fail_over("short")
         self.produce(new, "short", "deleted", "new")
         self.delete_records("short-new", new, "short", 3)
@@ -263,7 +263,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(self.values(old, "short"), ["copied-1", "copied-2", "lost-1", "lost-2", "new"])
 
     def test_a_failback_copies_a_transaction_that_was_still_open(self):
-        """What happened: it counted as copied, and so did as many records of the old source."""
+        """The open transaction does not count as copied, and does not hide the uncopied records of the old source."""
         old, new = self.fail_over("open-end")
         self.append("open-end-new", new, "open-end", batch_of_one(2, b"in a transaction", attributes=TRANSACTIONAL))
         self.assertIn("has records from offset 2 to 3 that were never copied", self.copy_back(new, old, "open-end", EXIT_RUNTIME).stderr)
@@ -272,7 +272,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(self.values(old, "open-end")[2:], ["lost-1", "lost-2", "in a transaction"])
 
     def test_a_failback_notices_who_writes_before_its_first_record(self):
-        """What happened: it took the client's record for one that an earlier mirror had still on its way."""
+        """The mirror must not take a client's record for one that an earlier mirror still has in flight."""
         old, new = self.fail_over("busy")
         self.produce(new, "busy", "new")
         gate = Gate(100, PRODUCE)
@@ -289,7 +289,7 @@ class MirrorRunsTest(ProgramTestCase):
         run.terminate()
 
     def test_an_aborted_transaction_at_the_target_doubles_nothing(self):
-        """What happened: a warning said that the target had records twice."""
+        """Aborted records are no reason to warn that the target has duplicates."""
         source, target = self.lead("plain", "--auto-create"), self.lead("aborted")
         self.produce(source, "calm", "first")
         self.copy_back(source, target, "calm", EXIT_DONE)
@@ -315,7 +315,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(gate.loses, 0)
 
     def test_a_mirror_that_runs_on_after_a_failover_stops(self):
-        """What happened: it copied on behind the records that clients had written to the target, and a mirror back left those out."""
+        """If it copied on after the records that clients write to the target, a failback would leave those records out."""
         east, west = self.lead("east-again", "--auto-create"), self.lead("west-again")
         self.produce(east, "journal", "copied")
         self.copy_back(east, west, "journal", EXIT_DONE)
@@ -353,7 +353,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertNotEqual(log_dirs[0], log_dirs[1])
 
     def test_the_records_of_a_log_dir_wait_for_the_end_of_a_transaction(self):
-        """What happened: they were skipped, and no later run wrote them either."""
+        """A run stops at an open transaction. A later run writes the remaining records after the commit."""
         target = self.lead("waiting", "--auto-create")
         self.produce(target, "open", "there")
         log = self.work / "growing" / "open-0" / f"{0:020}.log"
@@ -451,7 +451,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertRegex(run.stderr, "the target refuses to create topic orders: INVALID_REPLICATION_FACTOR")
 
     def test_a_batch_above_segment_bytes_names_that_setting(self):
-        """What happened: the message advised to raise max.message.bytes, which changes nothing."""
+        """Advice to raise max.message.bytes would not help here."""
         source, target = self.lead("large", "--auto-create"), self.lead("segments")
         self.produce(source, "bulk", "x" * 5000)
         run = self.check(EXIT_RUNTIME, "mirror", "--source", source, "--target", target, "--topic", "bulk", "--until", "caught-up",

@@ -100,7 +100,7 @@ TEST_F(PropertiesTest, ErrorsNameThePlaceAndWhatWorks) {
               HasSubstr("some.properties line 1: fetch.bytes is 1, must be at least 14, such as 5MB"));
 }
 
-// `prune --keep 1ms` said "must be 1000 to ..., such as -1".
+// A default such as -1 would contradict the bounds that the same message names.
 TEST_F(PropertiesTest, ADefaultOutsideOfTheBoundsIsNoExample) {
   PropertyTable table;
   table.AddDuration({"retention.ms", {1000, 9000, -1}}, "how long", retention_);
@@ -171,7 +171,7 @@ TEST_F(PropertiesTest, LinesOfOtherKindsOfFilesAreToldFromMisspeltNames) {
   EXPECT_THAT(ErrorOf("--fetch.bytes=1"), HasSubstr("did you mean 'fetch.bytes'?"));
 }
 
-// What happened: a private key whose lines had no backslash at the end was shown on stderr, line by line.
+// Without backslashes the lines of a private key look like unknown settings, and the error must not print them.
 TEST_F(PropertiesTest, LinesBehindASecretAreNotShown) {
   std::string key;
   table_.AddText("ssl.keystore.key", "a key", key);
@@ -183,7 +183,7 @@ TEST_F(PropertiesTest, LinesBehindASecretAreNotShown) {
   }
 }
 
-// What happened: ssl.client.aut=required left a listener open for everybody.
+// If ssl.client.aut=required were ignored, the listener would be open to everybody.
 TEST_F(PropertiesTest, AMisspeltProtectionIsNotTakenForASettingOfKafka) {
   std::string auth;
   table_.AddText("ssl.client.auth", "who needs a certificate", auth);
@@ -206,7 +206,7 @@ TEST_F(PropertiesTest, KafkasSettingsThatMeanNothingHereAreNamedInOneLine) {
   EXPECT_EQ(table_.PlaceOf("num.io.threads"), File("") + " line 4");
 }
 
-// What happened: the text "${file:...}" was sent as the password.
+// A reference such as "${file:...}" is resolved, so its own text is never sent as the password.
 TEST_F(PropertiesTest, ValuesMayBeKeptElsewhere) {
   std::string password;
   table_.Add(
@@ -248,7 +248,7 @@ TEST_F(PropertiesTest, NoErrorShowsAValueThatIsKeptElsewhere) {
   EXPECT_THAT(std::string(table_.ApplyFlags({"fetch.bytes=${env:SIZE}"}).message()), HasSubstr("only in files"));
 }
 
-// What happened: files of brokers and clients of 4.4 with these were refused.
+// The files of Kafka 4.4's brokers and clients can have these settings, and must be accepted.
 TEST_F(PropertiesTest, SettingsThatAreNewInKafkaAreKnown) {
   for (const char* name : {"bootstrap.resolve.timeout.ms", "buffer.memory.allocation.strategy", "cordoned.log.dirs",
                            "follower.fetch.last.tiered.offset.enable", "log.remote.copy.lag.bytes",

@@ -53,8 +53,8 @@ class ReplicaHistoryTest : public ::testing::Test {
   const ModelBatch* last_ = nullptr;
 };
 
-// What happened: seed 9000248. Beginning anew was cut short by a power cut, after which the log was empty there: a
-// batch of an older leader is right then, whatever lay below.
+// A power cut can leave a log empty while it starts over at a new offset. A batch of an older leader is then valid,
+// whichever epochs the log had before.
 TEST_F(ReplicaHistoryTest, Inv09_AnEmptyLogThatKnowsNoEpochTakesWhatComes) {
   Fill(3);
   ASSERT_TRUE(history_.Recover(Offset{4}, Offset{4}, {}, Left::kDisk, /*claims_hold=*/false).ok());
@@ -77,7 +77,7 @@ TEST_F(ReplicaHistoryTest, Inv02_ABatchBehindAnotherThanInItsLeadersLogIsFound) 
   EXPECT_THAT(Message(history_.Grow(Offset{6}, {LeaderEpoch{2}})), HasSubstr("INV-02"));
 }
 
-// What happened: seed 6938, where that was begun and written in one step, was told to break INV-08.
+// A log can start over and get its first batch in one step. The overlap with the old log does not break INV-08.
 TEST_F(ReplicaHistoryTest, Inv08_OnlyALogThatLiesBelowTheLeadersStartIsBegunAnewByABatchOverIt) {
   Fill(3);
   const ModelBatch& batch = Batch(5, 2, nullptr);
@@ -138,7 +138,7 @@ TEST_F(ReplicaHistoryTest, Inv18_WhatWasWrittenInVainMayBeBackInPlaceOfWhatFollo
   EXPECT_TRUE(history_.Recover(Offset{0}, Offset{4}, {batches_[0].bytes, in_vain.bytes}, Left::kDisk, false).ok());
 }
 
-// What happened: a process was killed while it wrote the batch that its leader's log starts in (seed 9235).
+// A process can be killed while it writes the batch that contains its leader's log start offset.
 TEST_F(ReplicaHistoryTest, Inv18_ALogBegunAnewMayBeginWithTheWholeBatchThatHoldsItsStart) {
   Fill(2);
   history_.StartAnewAt(Offset{101});

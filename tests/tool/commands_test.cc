@@ -58,7 +58,7 @@ TEST_F(UsageTest, EmptyValuesNameTheirFlag) {
   ExpectUsageError(ErrorOf({"dump", ""}), {"PATH", "empty"});
 }
 
-// What happened: the word became another log dir, in which partitions would have been spread.
+// A stray word after --log-dir must not become a second log dir that gets some of the partitions.
 TEST_F(UsageTest, AnExtraWordIsNotAnotherValueOfAFlag) {
   const std::vector<std::string> flags = {"follow",    "--bootstrap-server", "127.0.0.1:1", "--topic",    "t",
                                           "--log-dir", dir_.path(),          "--property",  "client.id=x"};
@@ -69,7 +69,7 @@ TEST_F(UsageTest, AnExtraWordIsNotAnotherValueOfAFlag) {
   }
 }
 
-// What happened: a mistyped subcommand in a script showed help and ended as done.
+// A script with a mistyped subcommand must fail, even with --help.
 TEST_F(UsageTest, HelpForAnUnknownSubcommandIsAnError) {
   ExpectUsageError(ErrorOf({"folow", "--help"}), {"'folow'", "'follow'"});
   ExpectUsageError(ErrorOf({}), {"no subcommand", "there are follow, "});
@@ -77,7 +77,7 @@ TEST_F(UsageTest, HelpForAnUnknownSubcommandIsAnError) {
   ExpectUsageError(ErrorOf({"follow", "--bootstrp-server", "x:1"}), {"(see slipstream follow --help)"});
 }
 
-// What happened: "unknown argument '--topic', did you mean '--topic'?"
+// The flag exists, so the error must not call it unknown and then suggest the same flag.
 TEST_F(UsageTest, AFlagInTheWrongPlaceIsToldItsPlace) {
   ExpectUsageError(ErrorOf({"--topic", "t", "follow", "--log-dir", dir_.path()}),
                    {"'--topic' belongs behind 'follow': slipstream follow --topic ..."});
@@ -88,7 +88,7 @@ TEST_F(UsageTest, AFlagInTheWrongPlaceIsToldItsPlace) {
   ExpectUsageError(ErrorOf({"promote"}), {"write slipstream mirror promote"});
 }
 
-// What happened: the line ended at the NUL, before what was wrong with it.
+// An unescaped NUL would end the message before it says what is wrong.
 TEST_F(UsageTest, ControlCharactersOfAConfigFileAreShown) {
   const std::filesystem::path config = dir_.path() / "follow.properties";
   std::ofstream(config) << "segment.b" << '\0' << "tes\x1b[2J=1\n";
@@ -97,7 +97,7 @@ TEST_F(UsageTest, ControlCharactersOfAConfigFileAreShown) {
                    {"line 1", "'segment.b\\x00tes\\x1b[2J'"});
 }
 
-// What happened: clients were told to connect to 0.0.0.0, which is themselves.
+// A client that connects to an advertised 0.0.0.0 reaches its own host.
 TEST_F(UsageTest, ALeaderAdvertisesOnlyWhereClientsCanConnect) {
   const auto error_of = [this](std::vector<std::string> flags) {
     flags.insert(flags.begin(), {"lead", "--log-dir", dir_.path()});
@@ -118,7 +118,7 @@ TEST_F(UsageTest, ALeaderAdvertisesOnlyWhereClientsCanConnect) {
   ExpectUsageError(error_of({"--listen", "localhost:0"}), {"--listen", "localhost:0", "IP address"});
 }
 
-// What happened: a mistyped protocol was taken for a listener's name, and the port was open to everybody.
+// If a mistyped protocol counted as a listener's name, the port would be open to everybody.
 TEST_F(UsageTest, AListenerThatWasMeantToBeSecureIsNotServedWithoutTls) {
   for (const std::string name : {"SASLSSL", "SSL_SASL", "tls"})
     ExpectUsageError(ErrorOf({"lead", "--log-dir", dir_.path(), "--listen", name + "://127.0.0.1:0"}),
@@ -172,7 +172,7 @@ TEST_F(UsageTest, AddressesThatLackSomethingSayWhat) {
   ExpectUsageError(ErrorOf({"lead", "--log-dir", dir_.path(), "--listen", "[::1]"}), {"--listen", "no port"});
 }
 
-// What happened: within their documented bounds one was refused and the other led to answers that were refused.
+// Values at the documented upper bounds pass the checks, so this run fails only because it finds no broker.
 TEST_F(UsageTest, TheLargestSettingsOfAFetchCanWork) {
   const std::string error =
       ErrorOf({"follow", "--bootstrap-server", "127.0.0.1:1", "--topic", "t", "--log-dir", dir_.path(), "--property",

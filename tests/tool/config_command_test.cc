@@ -110,7 +110,7 @@ TEST_F(ConfigCommandTest, AFileOfAKafkaBrokerIsReadAsJoinDoes) {
               HasSubstr("cannot be a controller; write process.roles=broker\n"));
 }
 
-// What happened: the file with which Kafka's brokers start was refused.
+// Kafka's brokers start with such a file, so `join` must accept it too.
 TEST_F(ConfigCommandTest, ControllersAreTakenForPlaintextWithoutAMap) {
   const std::string start = absl::StrCat(
       "process.roles=broker\nnode.id=3\ncontroller.quorum.voters=1@one:9093\ncontroller.listener.names=CONTROLLER\n",
@@ -189,7 +189,7 @@ TEST_F(ConfigCommandTest, OtherSubcommandsHaveTheirOwnFlags) {
                     HasSubstr("\nlinger.ms = 7ms  (--producer-property)\n")));
 }
 
-// What happened: `config lead --listen ...` did not show where it would listen.
+// The output includes the flags that are not properties, such as --listen.
 TEST_F(ConfigCommandTest, EveryFlagIsShown) {
   EXPECT_THAT(
       Print({"lead", "--listen", "127.0.0.1:9", "--cut", "a:1", "--cut", "b:2", "--auto-create"}),

@@ -95,7 +95,7 @@ TEST(DoctorTest, TheAdviceOnIoUringNamesWhatRefusesIt) {
   EXPECT_THAT(ExplainRefusedRing({.release = "6.12.0", .disabled = "0", .seccomp = "0"}), HasSubstr("CONFIG_IO_URING"));
 }
 
-// What happened: the advice was three files for each partition, but logs close theirs at half of the limit.
+// Logs close their files at half of the limit, so three files for each partition are too few as advice.
 TEST(DoctorTest, WithTheAdvisedLimitLogsKeepTheirFilesOpen) {
   constexpr int kLogs = 200;
   rlimit before{};

@@ -20,7 +20,7 @@ class HangupTest : public ::testing::Test {
   asio::signal_set signals_{io_};
 };
 
-// What happened: a closed terminal killed the follower, and the next start scanned every log.
+// If SIGHUP killed the follower, its next start would have to scan every log.
 TEST_F(HangupTest, ATerminalThatGoesAwayEndsTheRunCleanly) {
   AddHangup(signals_);
   int told = 0;

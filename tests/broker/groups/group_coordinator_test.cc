@@ -38,7 +38,7 @@ TEST_F(GroupCoordinatorTest, MembersShareWhatTheLeaderHandsOut) {
   EXPECT_EQ(Beat(second, of_first.generation_id), KafkaError::kUnknownMemberId);
 }
 
-// What happened: the group's leader got freed memory as the metadata of the member that had joined again.
+// The leader's response keeps the metadata of its own generation, though the next join replaces that metadata.
 TEST_F(GroupCoordinatorTest, AMemberJoinsAgainWithOtherProtocolsAsARebalanceEnds) {
   Open();
   const std::string members[] = {NewMember(), NewMember()};
@@ -57,7 +57,7 @@ TEST_F(GroupCoordinatorTest, AMemberJoinsAgainWithOtherProtocolsAsARebalanceEnds
   for (const JoinedMember& member : second[leader].members) EXPECT_THAT(member.metadata, ElementsAre(1));
 }
 
-// What happened: all members stood still until max.poll.interval.ms was over, 5 minutes by default.
+// Otherwise all members stand still for max.poll.interval.ms, which is 5 minutes by default.
 TEST_F(GroupCoordinatorTest, ARebalanceWaitsForADeadMemberOnlyUntilItsSessionEnds) {
   Open();
   const std::string living = NewMember();
@@ -89,7 +89,7 @@ TEST_F(GroupCoordinatorTest, NobodyWaitsForTheAssignmentsOfADeadLeader) {
   EXPECT_EQ(synced->error_code, KafkaError::kRebalanceInProgress);
 }
 
-// What happened: each time cost as much as the first, so 400 bytes of a request were answered by 180 MB.
+// Repeated names must not let a small request cause a huge response.
 TEST_F(GroupCoordinatorTest, AGroupThatIsNamedTwiceIsDescribedOnce) {
   Open();
   ASSERT_EQ(Commit("", -1, 5), KafkaError::kNone);
@@ -175,7 +175,7 @@ TEST_F(GroupCoordinatorTest, ARestartedStaticMemberFencesItsLastRun) {
   EXPECT_EQ(response.error_code, KafkaError::kFencedInstanceId);
 }
 
-// What happened: a restart of the leader, or of a member with a sticky assignor, took the partitions of all.
+// This holds for the group's leader too, and for a member whose metadata changes, as with a sticky assignor.
 TEST_F(GroupCoordinatorTest, ARestartedStaticMemberKeepsItsPartitionsAndTheOthersNoticeNothing) {
   Open();
   JoinGroupResponse joined[2];
@@ -208,7 +208,7 @@ TEST_F(GroupCoordinatorTest, ARestartedStaticMemberKeepsItsPartitionsAndTheOther
   EXPECT_THAT(older.members, IsEmpty());
 }
 
-// What happened: the leader handed out partitions to the old member id, and nobody read them.
+// Otherwise the leader assigns partitions to the old member id, and nobody reads them.
 TEST_F(GroupCoordinatorTest, AStaticMemberThatRestartsBeforeTheAssignmentBeginsARebalance) {
   Open();
   JoinGroupResponse joined[2];
@@ -235,7 +235,7 @@ TEST_F(GroupCoordinatorTest, AListOfOneTypeHasNoOther) {
   EXPECT_THAT(list({}), SizeIs(1));
 }
 
-// What happened: the group was listed as it had been until a request named it.
+// ListGroups notices expired sessions itself, without a request that names the group.
 TEST_F(GroupCoordinatorTest, AGroupWhoseMembersDiedIsListedAsEmpty) {
   Open();
   JoinGroupResponse joined;

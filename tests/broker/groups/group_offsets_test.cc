@@ -21,7 +21,7 @@ TEST_F(GroupCoordinatorTest, CommittedOffsetsOutliveTheProcess) {
   EXPECT_EQ(Committed().committed_offset, Offset{7});
 }
 
-// What happened: consumers of a new topic began where its deleted namesake had ended.
+// Otherwise the consumers of a new topic with the same name start where the deleted topic ended.
 TEST_F(GroupCoordinatorTest, OffsetsOfADeletedTopicAreForgotten) {
   const GroupOffsets::OfGroup committed = {{{"kept", 0}, {.offset = Offset{5}, .leader_epoch = {}, .metadata = {}}},
                                            {{"deleted", 0}, {.offset = Offset{7}, .leader_epoch = {}, .metadata = {}}}};
@@ -91,7 +91,7 @@ TEST_F(GroupCoordinatorTest, AGroupIsDeletedWhileTheLastMemberToLeaveStillWaits)
   EXPECT_EQ(joined.error_code, KafkaError::kUnknownMemberId);
 }
 
-// What happened: a consumer without new records let the file grow for ever.
+// An unchanged offset adds nothing to the file, and Shrink removes the offsets that later commits have replaced.
 TEST_F(GroupCoordinatorTest, TheFileOfTheOffsetsStaysSmall) {
   const auto offsets = GroupOffsets::Open(SystemFileIo(), dir_.path(), clock_);
   ASSERT_TRUE(offsets.ok());
@@ -243,6 +243,5 @@ TEST_F(GroupCoordinatorTest, ACommitMaySayHowLongItIsKept) {
   EXPECT_EQ(Committed().committed_offset, Offset{-1});
 }
 
-// What happened: it was told that all went well. Requests up to version 2 have one member, and no list.
 }  // namespace
 }  // namespace slipstream

@@ -69,7 +69,7 @@ class ControllerClientTest : public ::testing::Test {
   std::vector<std::string> notices_;
 };
 
-// What happened: the broker waited for the whole request timeout, half a minute, before it stopped.
+// A broker that stops does not wait for the whole request timeout of half a minute.
 TEST_F(ControllerClientTest, ASilentControllerDoesNotHoldUpTheShutdown) {
   bool has_ended = false, has_left = false;
   asio::co_spawn(io_, client_->Run("cluster"), [&](const std::exception_ptr&) { has_ended = true; });

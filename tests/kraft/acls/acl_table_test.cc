@@ -172,7 +172,7 @@ TEST(AddressRange, HasTheAddressesWithItsPrefix) {
     EXPECT_FALSE(AddressRange::Parse(text)) << text;
 }
 
-// What happened: the host was compared as text, so a DENY for a range had no effect.
+// The host is matched as an address range. Compared as text, a DENY for a range would have no effect.
 TEST_F(AclTableTest, ARangeAllowsOnlyWhereKafkaKnowsRangesButAlwaysDenies) {
   ClusterImage image(BrokerId{1});
   const auto add = [&](AclPermission permission, const char* host, const char* topic) {

@@ -35,7 +35,7 @@ TEST(PlanSettings, ATopicGetsTheSourcesOwnSettings) {
               ElementsAre(Set("retention.ms", "9"), Delete("segment.bytes")));
 }
 
-// What happened: source and target were swapped, and production's retention fell from 30 days to a minute.
+// If a user swaps source and target, production's retention must not fall from 30 days to a minute.
 TEST(PlanSettings, OnlyWhatTheMirrorGaveMayDeleteMore) {
   const DescribedSettings source = {{"retention.ms", Own("60000")}}, target = {{"retention.ms", Own("2592000000")}};
   const SettingPlan kept = Plan(source, target);
@@ -51,7 +51,7 @@ TEST(PlanSettings, OnlyWhatTheMirrorGaveMayDeleteMore) {
               ElementsAre(Set("retention.ms", "60000")));
 }
 
-// What happened: the source kept records by log.retention.ms of its brokers, and the target deleted them at once.
+// The source may keep records by a setting of its brokers, such as log.retention.ms, and not by one of the topic.
 TEST(PlanSettings, SettingsOfBrokersKeepRecordsAsLongAsAtTheSource) {
   const DescribedSettings source = {{"cleanup.policy", SetForBrokers("compact")},
                                     {"retention.bytes", OfBrokers("-1")},
@@ -92,7 +92,7 @@ TEST(PlanSettings, ExcludedSettingsStayAsTheyAre) {
   EXPECT_THAT(PlanSettings(source, target, {}, {})->changes, ElementsAre(Set("retention.ms", "9")));
 }
 
-// What happened: the mirror asked to raise max.message.bytes at the target, and removed it again a minute later.
+// A setting that the user chooses for the target, such as a higher max.message.bytes, stays in later rounds too.
 TEST(PlanSettings, TheTargetsOwnSettingsWin) {
   const SettingRules rules{
       .of_target = {{"max.message.bytes", "5"}, {"min.insync.replicas", "2"}, {"retention.ms", "3"}}};

@@ -15,7 +15,7 @@ std::string ErrorOf(const std::string& listen, const WrittenSecurity& written) {
   return std::string(ReadServerSecurity(listen, written, server).message());
 }
 
-// What happened: the users in the file counted for nothing, since --listen said neither SASL_SSL nor SASL_PLAINTEXT.
+// Only SASL_SSL and SASL_PLAINTEXT listeners authenticate users. With any other, the users would protect nothing.
 TEST(ServerSecurity, UsersInTheFileNeedAListenerThatAsksForThem) {
   const WrittenSecurity users = {
       {"sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"canary\";"},

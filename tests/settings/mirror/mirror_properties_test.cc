@@ -181,7 +181,7 @@ TEST(MirrorProperties, TheTopicOfCheckpointsHasTheSeparator) {
               topic);
 }
 
-// What happened: the mirror wrote its own heartbeats into the copy of the source's topic `heartbeats`.
+// The mirror's own heartbeats must not mix with copies of the records in the source's topic `heartbeats`.
 TEST(MirrorProperties, HeartbeatsAreWrittenOrCopied) {
   const std::string file = absl::StrCat(kTwoClusters, "east->west.enabled = true\n");
   EXPECT_FALSE(*ReadFlows(file).flows.at(0).config.exclude.Matches("heartbeats"));
@@ -256,7 +256,7 @@ TEST(MirrorProperties, WhatDecidesAboutSettingsIsHonoured) {
               HasSubstr("'both' is neither source nor target"));
 }
 
-// What happened: the mirror said that such lines have no meaning, and copied or deleted what they protect.
+// A mirror that ignored such a line could copy or delete data that the line protects.
 TEST(MirrorProperties, WhatChangesTheCopyIsNeverIgnored) {
   for (const char* line :
        {"topic.filter.class = com.example.Filter", "config.property.filter.class = com.example.Filter",

@@ -38,7 +38,7 @@ TEST(ProduceSettings, FlagsOfTheConsoleProducerWork) {
   EXPECT_EQ(settings.lines.null_marker, std::nullopt);
 }
 
-// What happened: the flags were refused, and Kafka's tool takes them.
+// Kafka's console producer accepts these values, so `produce` accepts them too.
 TEST(ProduceSettings, LongTimesWork) {
   const ProduceSettings settings =
       *ReadProduceFlags({"--request-timeout-ms", "150000", "--metadata-expiry-ms", "7200000"});
@@ -68,7 +68,7 @@ TEST(ProduceSettings, ErrorsNameTheFlag) {
               HasSubstr("parse.key"));
 }
 
-// What happened: they were ignored, so that lines were written without the transaction that was asked for.
+// If they were ignored, lines would be written without the transaction that the user asks for.
 TEST(ProduceSettings, SettingsOfTheProducerAreRefusedAmongThoseOfLines) {
   for (const std::string name : {"transactional.id", "acks", "compression.type", "partitioner.ignore.keys"}) {
     const absl::Status read = ReadProduceFlags({"--property", name + "=1"}).status();

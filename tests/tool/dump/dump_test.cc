@@ -98,7 +98,7 @@ TEST_F(DumpTest, UnknownAndMissingPathsAreErrors) {
   EXPECT_TRUE(absl::IsNotFound(Dump(dir_.path() / "gone")));
 }
 
-// What happened: both ended with success and no word.
+// A silent success would hide that the path has no log in it.
 TEST_F(DumpTest, DirectoriesWithNothingToShowAreErrors) {
   EXPECT_TRUE(absl::IsNotFound(Dump(dir_.path())));
   std::filesystem::create_directories(dir_.path() / "home" / "t-0");
@@ -108,7 +108,7 @@ TEST_F(DumpTest, DirectoriesWithNothingToShowAreErrors) {
   EXPECT_THAT(std::string(dumped.message()), HasSubstr((dir_.path() / "home").native()));
 }
 
-// What happened: the program waited for a writer that never came.
+// Opening a pipe would wait for a writer that may never come.
 TEST_F(DumpTest, APipeIsNoFile) {
   const auto path = dir_.path() / kFirstLog;
   ASSERT_EQ(::mkfifo(path.c_str(), 0600), 0);

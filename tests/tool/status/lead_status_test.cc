@@ -10,7 +10,7 @@
 namespace slipstream {
 namespace {
 
-// What happened: every broker of a cluster named broker 1 as the leader.
+// Each broker of a cluster reports its own id for the partitions that it leads.
 TEST(LeadStatusTest, TheLeaderIsThisBroker) {
   const TempDir dir;
   const auto logs = LogManager::Open(SystemFileIo(), {.log_dirs = {dir.path()}});

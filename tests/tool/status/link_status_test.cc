@@ -35,7 +35,7 @@ TEST_F(LinkStatusTest, ShowsTheLagWhileTheSourceResponds) {
   EXPECT_NE(After(seconds(5)).severity, NoticeSeverity::kError);
 }
 
-// What happened: the source was gone, and the status said "0 failed".
+// The status must not say "0 failed" while the source is gone.
 TEST_F(LinkStatusTest, ASourceThatIsSilentForLongIsAnError) {
   const PartitionStatus status = After(seconds(31));
   EXPECT_EQ(status.severity, NoticeSeverity::kError);

@@ -23,7 +23,7 @@ TEST_F(MirrorStatusTest, ARunningPartitionWithoutALeaderAwaitsIt) {
   EXPECT_EQ(AwaitsLeader(), 1);
 }
 
-// What happened: a source's leader that could not read its disk looked like one without new records.
+// A source's leader that cannot read its disk must not look like one without new records.
 TEST_F(MirrorStatusTest, ALeaderThatGivesNoRecordsIsAwaited) {
   partition_.BecomeRunning();
   partition_.fetch_refusal = absl::UnavailableError("the source's leader responds KAFKA_STORAGE_ERROR");

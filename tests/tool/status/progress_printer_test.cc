@@ -69,14 +69,14 @@ TEST_F(NoticeTest, JsonHasTimeSeverityAndPartitions) {
     "partitions": 2, "partition_names": ["orders-3", "orders-4"], "text": "what came about"})"));
 }
 
-// What happened: a peer's words that were no UTF-8 ended the program with an exception.
+// A peer can send text that is not UTF-8, and printing it must not end the program with an exception.
 TEST_F(NoticeTest, BytesThatAreNoTextAreReplacedInJson) {
   text_ = "it said '\xff\xfe'";
   Notice(true, NoticeKind::kEvent);
   EXPECT_EQ(Line()["text"], "it said '\xef\xbf\xbd\xef\xbf\xbd'");
 }
 
-// What happened: a leader's host name moved the cursor of whoever watched.
+// Text from a peer, such as a leader's host name, must not control the user's terminal.
 TEST_F(NoticeTest, ControlCharactersAreShown) {
   text_ = "broker x\x1b[2J\n:9092 is lost";
   Notice(false, NoticeKind::kLeader);
@@ -85,7 +85,7 @@ TEST_F(NoticeTest, ControlCharactersAreShown) {
   EXPECT_EQ(out_, "broker x\\x1b[2J\\x0a:9092 is lost\n");
 }
 
-// What happened: a program that read "caught_up" of every line found a number in some and a truth in others.
+// "caught_up" is a number in the last line too, so that a program can read it from every line in the same way.
 TEST(ProgressPrinterTest, TheLastLineHasOutcomeAndTotals) {
   const RunStatus end{.counts = {.partitions = 3, .caught_up = 2}};
   ::testing::internal::CaptureStdout();
@@ -101,7 +101,7 @@ std::string ProgressOf(const RunStatus& status) {
   return ::testing::internal::GetCapturedStdout();
 }
 
-// What happened: while no broker responded, a line each second said that 0 of 0 partitions were caught up.
+// While no broker responds, "0/0 partitions caught up" every second would mislead the user.
 TEST(ProgressPrinterTest, AMirrorSaysNothingBeforeThereArePartitions) {
   EXPECT_EQ(ProgressOf({}), "");
   EXPECT_EQ(ProgressOf({.counts = {.partitions = 2, .caught_up = 1}}),

@@ -322,7 +322,7 @@ TEST_F(VerifyTest, LogsThatDoNotOverlapDiffer) {
   Write("b", kOrders, MakeRun({.base_offset = 10}, 3), /*log_start=*/10);
   EXPECT_EQ(Verify(), ExitCode::kDivergence);
   EXPECT_THAT(error_, HasSubstr("end: A ends at 3, B begins at 10"));
-  // What happened: a copy with a gap counted as one that is only behind.
+  // A copy with a gap differs even while it is in use: it does not count as merely behind.
   const auto in_use = LogManager::Open(SystemFileIo(), {.log_dirs = {Dir("b")}});
   ASSERT_TRUE(in_use.ok()) << in_use.status();
   EXPECT_EQ(Verify(), ExitCode::kDivergence);
@@ -350,7 +350,7 @@ TEST_F(VerifyTest, ZerosAndHalfWrittenBatchesAtTheEndAreNotThere) {
   EXPECT_EQ(Verify(), ExitCode::kDone) << error_;
 }
 
-// What happened: a log that was closed while it was read had "ended at byte X of Y".
+// Closing a log truncates its preallocated space. A reader must not report the shorter file as damaged.
 TEST_F(VerifyTest, ALogInUseMayGiveBackWhatItAllocatedAhead) {
   constexpr int64_t kBatches = 30;
   segment_bytes_ = 8 << 20;
@@ -401,8 +401,8 @@ TEST_F(VerifyTest, EmptyLogsThatBeginElsewhereDiffer) {
   EXPECT_EQ(error_, "orders-0 at offset 0: end: A ends at 0, B ends at 9");
 }
 
-// What happened: any directory passed for a log dir without partitions, and /data/orders-0 instead of /data for a copy
-// that lacks everything.
+// A wrong path is an error. An arbitrary directory must not pass for an empty log dir, and /data/orders-0 in place of
+// /data must not pass for a copy that lacks everything.
 TEST_F(VerifyTest, ADirectoryWithoutAPartitionIsNoLogDir) {
   Write("a", kOrders, MakeRun({}, 1));
   const std::string partition = Dir("a") / kOrders.ToString(), empty = Dir("empty"), raft = Dir("raft");
@@ -416,7 +416,7 @@ TEST_F(VerifyTest, ADirectoryWithoutAPartitionIsNoLogDir) {
   }
 }
 
-// What happened: a copy that `follow` had spread over two log dirs could not be compared.
+// `follow` can spread a copy over several log dirs, so one side may be a list of them.
 TEST_F(VerifyTest, ACopySpreadOverSeveralLogDirsIsOneSide) {
   const TopicPartition other{"orders", 1};
   Write("a", kOrders, MakeRun({}, 3));
