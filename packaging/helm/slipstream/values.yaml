@@ -50,13 +50,14 @@ target:  # the fields are those of source
   secretSettings: {}
 
 # Names or regular expressions. An empty list is the command's default: all topics and groups. follow needs topics.
-# For a mirror see mirror.defaults.
+# A mirror with mirror.defaults=slipstream needs topics too, and copies only the groups that are listed: write [".*"] for all.
 topics: []
 excludeTopics: []
 groups: []  # mirror, backup and restore
 
 mirror:
   # slipstream: copy what `slipstream mirror --topic ... --group ...` would. Topics keep their names, and aliases have no effect.
+  #   It takes only the `settings` that have a flag. Those of a connection belong into source.settings and target.settings.
   # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out such as connect-.* and *.replica.
   defaults: mirrormaker
   replicas: 1  # they share the partitions
