@@ -90,7 +90,7 @@ volume:
 
 settings: {}  # further lines of the command's file, such as throttle: 50MB/s; they win over the values above. restore: only s3.*
 extraArgs: []
-logFormat: text  # or json
+logFormat: ""  # text or json; default: text, but lines without time and level for restore and the check
 env: []
 envFrom: []
 extraVolumes: []

@@ -12,8 +12,9 @@
 {{- if and $hasFlags (not (include "slipstream.isInExtraArgs" (list .Values "http"))) }}
   {{- $_ := set $flags "http" (list (printf "%s:%d" .Values.http.host (int .Values.http.port))) }}
 {{- end }}
-{{- if not (or $isRestore (include "slipstream.isInExtraArgs" (list .Values "log-format"))) }}
-  {{- $_ := set $flags "log-format" (list .Values.logFormat) }}
+{{- /* Older images have no `restore --log-format`, so it gets the flag only on request. */}}
+{{- if and (or .Values.logFormat (not $isRestore)) (not (include "slipstream.isInExtraArgs" (list .Values "log-format"))) }}
+  {{- $_ := set $flags "log-format" (list (default "text" .Values.logFormat)) }}
 {{- end }}
 {{- if and (eq .Values.command "mirror") .Values.volume.existingClaim }}{{ $_ := set $flags "uncopied-dir" (list "/data/uncopied") }}{{ end }}
 {{- if $hasFlags }}
