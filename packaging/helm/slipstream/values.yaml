@@ -4,7 +4,10 @@
 # restore: a Job that writes a restore point from a store to target.
 command: mirror
 
-nameOverride: ""  # objects are named RELEASE-NAME; default: an alias under a parent chart, or else only the release's name
+# Objects are named RELEASE, or RELEASE-NAME with a nameOverride other than "slipstream".
+# Under a parent chart, NAME is the alias if the chart is there several times, or if its values have `enabled`.
+# `helm upgrade` keeps installed names when that changes. `helm template` and Argo CD cannot see them: set nameOverride first.
+nameOverride: ""
 fullnameOverride: ""
 commonLabels: {}
 commonAnnotations: {}
@@ -113,6 +116,8 @@ monitoring:
   dashboard: false  # a ConfigMap for Grafana's sidecar
   labels: {}  # of these three, for Prometheus' selectors
 
+# If aliases under one parent share an account, set create: false and no annotations for all but one. Each would create it otherwise.
+# The warning about annotations without effect is in the notes. Helm prints those of a dependency only with --render-subchart-notes.
 serviceAccount:
   create: null  # default: true, unless it has a name and no annotations; an account that exists already is left alone
   name: ""  # default: that of the other objects

@@ -174,7 +174,7 @@ class ChartTest(KafkaTestCase):
         dependencies = [{"name": "slipstream", "version": "*", "alias": each, "condition": f"{each}.enabled"} for each in ("east", "west")]
         (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "standby", "version": "1.0.0", "dependencies": dependencies}))
         both = {"east": LEAST | {"enabled": True}, "west": LEAST | {"enabled": True}}
-        # The first release has the names that an alias got from chart 0.1.0.
+        # An installed alias keeps the release's name when a second one is added.
         earlier = {"east": LEAST | {"nameOverride": "slipstream"}, "west": {"enabled": False}}
         for release, steps, names in (("new", [both], ["new-east", "new-west"]), ("old", [earlier, both], ["old", "old-west"])):
             for values in steps:

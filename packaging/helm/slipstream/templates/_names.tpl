@@ -1,25 +1,60 @@
+{{/* The metadata of an installed ConfigMap; empty for `helm template`. Takes a list of the release and the name. */}}
+{{- define "slipstream.installed" -}}
+{{- dig "metadata" dict (lookup "v1" "ConfigMap" (first .).Namespace (last .)) | toJson }}
+{{- end }}
+
 {{/*
-The chart's own name. Under a parent chart an alias replaces it, so that the chart can be there twice.
-Chart 0.1.0 ignored aliases, and what it has installed keeps its names: a claim or a role may depend on them.
+The alias whose installed objects have only the release's name, or "".
+The first release of the chart did not store the alias, so only the command tells which one it was.
+*/}}
+{{- define "slipstream.installedAlias" -}}
+{{- $installed := include "slipstream.installed" (list .Release (include "slipstream.nameOf" (list .Release "slipstream"))) | fromJson }}
+{{- if eq (dig "labels" "app.kubernetes.io/name" "" $installed) "slipstream" }}
+  {{- $aliases := list }}
+  {{- range .Release.SlipstreamCharts }}
+    {{- if and (not .nameOverride) (eq (dig "labels" "app.kubernetes.io/component" "" $installed) .command)
+               (eq (dig "annotations" "slipstream/alias" .alias $installed) .alias) }}
+      {{- $aliases = append $aliases .alias }}
+    {{- end }}
+  {{- end }}
+  {{- if gt (len $aliases) 1 }}
+    {{- fail (printf "the installed %s may be %s; set nameOverride=slipstream for the alias that it is" .Release.Name (sortAlpha $aliases | join " or ")) }}
+  {{- end }}
+  {{- join "" $aliases }}
+{{- end }}
+{{- end }}
+
+{{/*
+The chart's own name. An alias replaces it if the parent has the chart several times, or can switch it with `enabled`.
+Otherwise the names are those of the chart's first release, which ignored aliases. Installed objects keep their names in both
+cases, because a claim or a role may depend on them.
 */}}
 {{- define "slipstream.chartName" -}}
 {{- $name := default .Chart.Name .Values.nameOverride }}
 {{- if and (ne $name "slipstream") (not .Values.nameOverride) }}
-  {{- $installed := dig "metadata" dict (lookup "v1" "ConfigMap" .Release.Namespace (.Release.Name | trunc 52 | trimSuffix "-")) }}
-  {{- if and (eq (dig "labels" "app.kubernetes.io/name" "" $installed) "slipstream")
-             (eq (dig "labels" "app.kubernetes.io/component" "" $installed) .Values.command)
-             (eq (dig "annotations" "slipstream/alias" $name $installed) $name) }}
-    {{- $name = "slipstream" }}
+  {{- $charts := default list .Release.SlipstreamCharts }}
+  {{- $isTaken := false }}
+  {{- range $charts }}{{ if eq (default .alias .nameOverride) "slipstream" }}{{ $isTaken = true }}{{ end }}{{ end }}
+  {{- $own := include "slipstream.installed" (list .Release (include "slipstream.nameOf" (list .Release $name))) | fromJson }}
+  {{- if not (or $isTaken (eq (dig "labels" "app.kubernetes.io/name" "" $own) $name)) }}
+    {{- $isAlone := and (eq (len $charts) 1) (not (hasKey .Values "enabled")) (not .Values.fullnameOverride) }}
+    {{- if or $isAlone (eq (include "slipstream.installedAlias" .) $name) }}{{ $name = "slipstream" }}{{ end }}
   {{- end }}
 {{- end }}
 {{- $name }}
 {{- end }}
 
-{{/* A StatefulSet's name has at most 52 characters. The release's name is shortened first, so that two aliases stay apart. */}}
+{{/*
+Takes a list of the release and the chart's name.
+A StatefulSet's name has at most 52 characters. The release's name is shortened first, so that two aliases stay apart.
+*/}}
+{{- define "slipstream.nameOf" -}}
+{{- $suffix := eq (last .) "slipstream" | ternary "" (print "-" (lower (last .) | trunc 30)) }}
+{{- print ((first .).Name | trunc (int (sub 52 (len $suffix))) | trimSuffix "-") $suffix | trimSuffix "-" }}
+{{- end }}
+
 {{- define "slipstream.name" -}}
-{{- $chart := include "slipstream.chartName" . }}
-{{- $suffix := eq $chart "slipstream" | ternary "" (print "-" (lower $chart | trunc 30)) }}
-{{- $name := print (.Release.Name | trunc (int (sub 52 (len $suffix))) | trimSuffix "-") $suffix }}
+{{- $name := include "slipstream.nameOf" (list .Release (include "slipstream.chartName" .)) }}
 {{- default $name .Values.fullnameOverride | trunc 52 | trimSuffix "-" }}
 {{- end }}
 
