@@ -77,9 +77,10 @@ store:  # backup and restore
 
 backup:
   keep: ""  # such as 30d; without it nothing is deleted
-  check:  # a CronJob that runs `restore --check`
+  check:  # a CronJob that runs `restore --check` on the backup's store; monitoring.alerts reports a failure, with kube-state-metrics
     schedule: ""  # such as "0 3 1 * *"
     extraArgs: []  # such as --max-age=2h
+    activeDeadlineSeconds: 86400  # a check fails after this time, so that one that hangs does not block the next
 
 restore:
   at: ""  # such as 2026-12-22T14:29Z; default: the newest restore point

@@ -88,7 +88,7 @@ class ChartTest(KafkaTestCase):
         self.assertEqual([port["name"] for port in self.kubernetes.get("service", "mirror")["spec"]["ports"]], [endpoint["port"]])
         self.assertEqual(probe(addresses[0], endpoint["path"]), 200)
         alerts = [rule["alert"] for group in self.kubernetes.get("prometheusrule", "mirror")["spec"]["groups"] for rule in group["rules"]]
-        self.assertEqual(len(alerts), (CHART / "files" / "prometheus-rules.yml").read_text().count("- alert:"))
+        self.assertEqual(len(alerts), sum(file.read_text().count("- alert:") for file in (CHART / "files").glob("*-rules.yml")))
         self.assertEqual(json.loads(self.kubernetes.get("configmap", "mirror-dashboard")["data"]["slipstream.json"])["uid"], "slipstream")
 
     def test_a_job_restores_what_a_backup_has_stored(self):

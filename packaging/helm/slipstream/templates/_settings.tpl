@@ -92,6 +92,28 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- toJson $all }}
 {{- end }}
 
+{{/* The settings that a backup's extraArgs stand for: each --property, and the flags that name the store. Flags win. */}}
+{{- define "slipstream.storeArgs" -}}
+{{- $settingOf := dict "--to" "to" "--key-file" "key.file" "--endpoint" "s3.endpoint" "--endpoint-url" "s3.endpoint"
+                       "--region" "s3.region" "--profile" "s3.profile" "--path-style" "s3.path.style" }}
+{{- $ofFlags := dict }}
+{{- $ofProperties := dict }}
+{{- $args := .Values.extraArgs }}
+{{- range $index, $arg := $args }}
+  {{- $parts := regexReplaceAll "^-X(.)" $arg "--property=${1}" | splitn "=" 2 }}
+  {{- $next := eq $arg "--path-style" | ternary "true" (index (append $args "") (add1 $index)) }}
+  {{- /* Kubernetes replaces $(NAME) in arguments only. */}}
+  {{- $value := regexReplaceAll "\\$\\((\\w+)\\)" (default $next $parts._1) "$${env:${1}}" }}
+  {{- if hasKey $settingOf $parts._0 }}
+    {{- $_ := set $ofFlags (get $settingOf $parts._0) $value }}
+  {{- else if has $parts._0 (list "-X" "--property") }}
+    {{- $property := splitn "=" 2 $value }}
+    {{- $_ := set $ofProperties $property._0 $property._1 }}
+  {{- end }}
+{{- end }}
+{{- toJson (mergeOverwrite $ofProperties $ofFlags) }}
+{{- end }}
+
 {{- define "slipstream.mirror" -}}
 {{- $from := .Values.source.alias }}
 {{- $to := .Values.target.alias }}
@@ -131,7 +153,7 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
   {{- if and .Values.groups (ne $command "follow") }}{{ $_ := set $all "groups" (join "," .Values.groups) }}{{ end }}
 {{- end }}
 {{- range $key, $value := .Values.settings }}
-  {{- if and (eq $command "restore") (not (regexMatch "^(s3\\.|key\\.file$)" $key)) }}
+  {{- if and (eq $command "restore") (not $.IsCheck) (not (regexMatch "^(s3\\.|key\\.file$)" $key)) }}
     {{- fail (printf "settings.%s has no effect on restore, which reads only s3.* settings; use topics, groups or extraArgs" $key) }}
   {{- end }}
   {{- /* These are settings of a connector in Strimzi. MirrorMaker's file takes them only for a flow. */}}

@@ -9,8 +9,14 @@
 {{- $_ := set $values "extraArgs" (prepend .Values.backup.check.extraArgs "--check") }}
 {{- range list "topics" "excludeTopics" "groups" "sidecars" }}{{ $_ := set $values . list }}{{ end }}
 {{- $_ := set $values "settings" dict }}
-{{- range $key, $value := .Values.settings }}
-  {{- if regexMatch "^(s3\\.|key\\.file$)" $key }}{{ $_ := set $values.settings $key $value }}{{ end }}
+{{- range $key, $value := mergeOverwrite (deepCopy .Values.settings) (include "slipstream.storeArgs" . | fromJson) }}
+  {{- if regexMatch "^(s3\\.|key\\.file$|to$)" $key }}{{ $_ := set $values.settings $key $value }}{{ end }}
+{{- end }}
+{{- if .Values.volume.existingClaim }}
+  {{- /* Only pods on the backup's node can mount a ReadWriteOnce claim. */}}
+  {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "slipstream.selector" . | fromYaml)) }}
+  {{- $near := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)) }}
+  {{- $_ := set $values "affinity" (merge (default dict $values.affinity) (dict "podAffinity" $near)) }}
 {{- end }}
 {{- $check := dict "Values" $values "Release" .Release "Chart" .Chart "IsCheck" true }}
 {{- include "slipstream.configMap" $check }}
@@ -25,6 +31,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 0  # each try downloads the whole restore point
+      activeDeadlineSeconds: {{ int .Values.backup.check.activeDeadlineSeconds }}
       template:
         {{- include "slipstream.pod" $check | nindent 8 }}
 {{- end }}

@@ -29,6 +29,7 @@ spec:
   {{- end }}
   {{- end }}
   {{- end }}
+  {{- $_ := set $rules "groups" (append $rules.groups (.Files.Get "files/check-rules.yml" | fromYaml)) }}
   {{- toYaml $rules | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
