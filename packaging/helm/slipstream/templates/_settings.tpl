@@ -8,7 +8,8 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- range $key, $value := . }}
 {{- $isSecret := and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem|endpoint\\.proxy)$" $key) (not (hasPrefix "${" (toString $value))) }}
 {{- if and (hasSuffix "jaas.config" $key) (contains "LoginModule" (toString $value)) }}
-  {{- $public := "\\b(username|clientId|scope|principal|keyTab|useKeyTab|storeKey|serviceName|aws(ProfileName|RoleArn|RoleSessionName|StsRegion))" }}
+  {{- $public := "\\b(username|clientId|scope|principal|keyTab|useKeyTab|storeKey|serviceName|extension_(logicalCluster|identityPoolId)" }}
+  {{- $public = print $public "|aws(ProfileName|RoleArn|RoleSessionName|StsRegion|DebugCreds))" }}
   {{- $rest := regexReplaceAll (print $public "\\s*=\\s*(\"[^\"]*\"|[^\\s\"']+)|=\\s*\"?\\$\\{[^}]*\\}") (toString $value) "" }}
   {{- $isSecret = contains "=" $rest }}
 {{- end }}
