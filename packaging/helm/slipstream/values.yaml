@@ -13,12 +13,12 @@ commonLabels: {}
 commonAnnotations: {}
 
 image:
-  registry: ""
+  registry: ""  # global.imageRegistry replaces it, unless the repository starts with a host
   repository: ""  # a release's image, or one built from packaging/Dockerfile
   tag: ""  # default: the chart's appVersion
   digest: ""  # replaces the tag
   pullPolicy: IfNotPresent
-  pullSecrets: []  # names
+  pullSecrets: []  # names; global.imagePullSecrets are added
 
 source:
   alias: source  # a mirror puts it in front of topic names, unless mirror.keepTopicNames is set
@@ -153,6 +153,7 @@ initContainers: []
 sidecars: []
 terminationGracePeriodSeconds: 300  # follow syncs its logs, and backup uploads its last records
 
+# A probe with exec, tcpSocket or grpc sends no HTTP request.
 startupProbe:  # only follow: after a power cut a large partition may take minutes to load, and nothing responds meanwhile
   enabled: true
   periodSeconds: 5

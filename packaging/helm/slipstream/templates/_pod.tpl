@@ -1,20 +1,36 @@
 {{- define "slipstream.image" -}}
 {{- $image := .Values.image }}
-{{- with $image.registry }}{{ . }}/{{ end }}
+{{- $hasHost := regexMatch "^([^/]*[.:][^/]*|localhost)/" (default "" $image.repository) }}
+{{- with default $image.registry (and (not $hasHost) (default dict .Values.global).imageRegistry) }}{{ . }}/{{ end }}
 {{- required "image.repository is missing" $image.repository }}
 {{- if $image.digest }}@{{ $image.digest }}{{ else }}:{{ default .Chart.AppVersion $image.tag }}{{ end }}
 {{- end }}
 
-{{/* A probe of the path, with the given fields. Takes a list of the field's name, the path and the values. */}}
+{{/* The names of the pull secrets, as JSON. Parent charts list the global ones as names or as {name}. */}}
+{{- define "slipstream.pullSecrets" -}}
+{{- $names := default list .Values.image.pullSecrets }}
+{{- $global := (default dict .Values.global).imagePullSecrets }}
+{{- if kindIs "slice" $global }}
+  {{- range $global }}{{ if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end }}{{ end }}
+{{- end }}
+{{- compact $names | uniq | toJson }}
+{{- end }}
+
+{{/* A probe with the given fields, by default of the path. Takes a list of the field's name, the path and the values. */}}
 {{- define "slipstream.probe" -}}
 {{- $probe := last . }}
 {{- if $probe.enabled }}
 {{ first . }}:
-  {{- merge (omit $probe "enabled") (dict "httpGet" (dict "path" (index . 1) "port" "http")) | toYaml | nindent 2 }}
+  {{- $handler := empty (or $probe.exec $probe.tcpSocket $probe.grpc) | ternary (dict "httpGet" (dict "path" (index . 1) "port" "http")) dict }}
+  {{- merge (omit $probe "enabled") $handler | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
 
 {{- define "slipstream.pod" -}}
+{{- /* The schema admits these names of other charts only for this message. */}}
+{{- range $theirs, $ours := dict "imagePullSecrets" "image.pullSecrets" "containerSecurityContext" "securityContext" "extraEnvVars" "env" }}
+  {{- if hasKey $.Values $theirs }}{{ fail (printf "%s is no value of this chart; use %s" $theirs $ours) }}{{ end }}
+{{- end }}
 {{- $secrets := include "slipstream.secrets" . | fromJson }}
 {{- $cas := dict }}
 {{- range $side := splitList " " (include "slipstream.sides" .) | compact }}
@@ -35,7 +51,7 @@ spec:
   terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
   securityContext:
     {{- toYaml .Values.podSecurityContext | nindent 4 }}
-  {{- with .Values.image.pullSecrets }}
+  {{- with include "slipstream.pullSecrets" . | fromJsonArray }}
   imagePullSecrets:
     {{- range . }}
     - name: {{ quote . }}
