@@ -1,0 +1,230 @@
+"""What the Helm chart renders from its values, and what the program makes of that. Needs helm, but no control plane and no Kafka."""
+
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(TESTS / "support")]
+
+from ports import free_port_range  # noqa: E402
+from program_runs import EXIT_DONE, ProgramTestCase  # noqa: E402
+
+CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
+LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "127.0.0.1:1"}, "target": {"bootstrapServers": "127.0.0.1:2"}}
+FLAGS = LEAST | {"mirror": {"defaults": "slipstream"}, "topics": ["orders"]}
+FOLLOW = LEAST | {"command": "follow", "topics": ["orders"]}
+BACKUP = LEAST | {"command": "backup", "store": {"location": "s3://bucket/east"}, "backup": {"check": {"schedule": "@daily"}}}
+# For each setting with a flag, a value that is not its default. The others take "a".
+SAMPLES = {"topics.rename": "a=b,c(.*)=d$1", "sync.topic.acls.enabled": True, "replication.factor": 2, "topic.configs": "retention.ms=1,segment.ms=2",
+           "gap.policy": "continue", "start.at": "end", "uncopied.dir": "/tmp", "throttle": "50MB/s", "copy.memory": "16MiB", "copy.threads": 2,
+           "until": "caught-up", "timeout": "30m", "dry.run": True, "http": "127.0.0.1:3", "format": "human", "log.format": "json", "quiet": False}
+
+
+def write_chart(folder, templates, **fields):
+    (folder / "templates").mkdir(parents=True)
+    (folder / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "other", "version": "1.0.0", **fields}))
+    for name, text in templates.items():
+        (folder / "templates" / name).write_text(text)
+    return folder
+
+
+def helm_template(values, chart=CHART):
+    return subprocess.run(["helm", "template", "rel", chart, "--values=-"], input=json.dumps(values), text=True, capture_output=True, timeout=60)
+
+
+def named(objects, kind):
+    return sorted(each["metadata"]["name"] for each in objects if each["kind"] == kind)
+
+
+def files_of(objects, name):
+    [data] = [each["data"] for each in objects if each["kind"] == "ConfigMap" and each["metadata"]["name"] == name]
+    return data
+
+
+def spec_of(objects, kind):
+    [spec] = [each["spec"] for each in objects if each["kind"] == kind]
+    return spec["jobTemplate"]["spec"] if kind == "CronJob" else spec
+
+
+def pod_of(objects, kind):
+    return spec_of(objects, kind)["template"]["spec"]
+
+
+class ValuesTest(ProgramTestCase):
+    @classmethod
+    def set_up_class(cls):
+        # Python has no parser of YAML, but helm has.
+        cls.to_json = write_chart(cls.work / "to-json", {"all.yaml": "{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}"})
+
+    def render(self, values, chart=CHART):
+        rendered = helm_template(values, chart)
+        self.assertEqual(rendered.returncode, 0, rendered.stderr)
+        converted = helm_template({"texts": re.split(r"(?m)^---$", rendered.stdout)[1:]}, self.to_json)
+        self.assertEqual(converted.returncode, 0, converted.stderr)
+        return [json.loads(line) for line in converted.stdout.splitlines() if line.startswith('{"')]
+
+    def assert_refused(self, values, pattern, chart=CHART):
+        rendered = helm_template(values, chart)
+        self.assertNotEqual(rendered.returncode, 0)
+        self.assertRegex(rendered.stderr, pattern)
+
+    def command_of(self, objects, kind):
+        """Writes the pod's ConfigMap into a folder, and returns its arguments for that folder."""
+        folder, pod = pathlib.Path(tempfile.mkdtemp(dir=self.work)), pod_of(objects, kind)
+        for name, text in files_of(objects, pod["volumes"][0]["configMap"]["name"]).items():
+            (folder / name).write_text(text)
+        return [each.replace("/etc/slipstream/config", str(folder)) for each in pod["containers"][0]["args"]]
+
+    def mirror_settings(self, values):
+        """Returns the values that the program was given, by the names of their flags."""
+        shown = self.check(EXIT_DONE, "config", *self.command_of(self.render(values), "Deployment")).stdout
+        return dict(re.findall(r"(?m)^(\S+) = (.*?)  \((?!default)", shown))
+
+    def lead(self, *more):
+        address = f"127.0.0.1:{free_port_range(1)}"
+        run = self.start("lead", "--log-dir", tempfile.mkdtemp(dir=self.work), "--listen", address, *more)
+        self.addCleanup(run.kill)
+        run.wait_for_output("listening")
+        return {"bootstrapServers": address}
+
+    def parent(self, *aliases, installed=None):
+        """`installed` has the metadata of ConfigMaps by their names, and takes the place of the chart's lookup."""
+        lookup = '{{ define "slipstream.installed" }}{{ get (fromJson `' + json.dumps(installed) + '`) (last .) | default dict | toJson }}{{ end }}'
+        dependencies = [{"name": "slipstream", "version": "*", "alias": each, "condition": f"{each}.enabled"} for each in aliases]
+        folder = write_chart(pathlib.Path(tempfile.mkdtemp(dir=self.work)), {"_lookup.tpl": lookup} if installed else {}, dependencies=dependencies)
+        shutil.copytree(CHART, folder / "charts" / "slipstream")
+        return folder
+
+    def test_each_mirror_setting_has_an_effect_or_is_refused(self):
+        sections = {each.partition("\n")[0]: each for each in self.check(EXIT_DONE, "settings").stdout.split("\n## ")}
+        of_mirror = sections["Settings of `mirror --config`"]
+        rows = dict(re.findall(r"(?m)^\| `(\S+)` (.*)", of_mirror))
+        of_follow = dict(re.findall(r"(?m)^\| `(\S+)` (.*)", sections["Settings of `follow`"]))
+        rows |= {name: of_follow[name] for name in re.findall(r"`(\S+)`", re.search(r"(?m)^(.*) are as for `follow`", of_mirror)[1])}
+        self.assertLessEqual(SAMPLES.keys(), rows.keys())
+        flags = {}
+        for name, row in rows.items():
+            others = re.findall(r"`(\S+)`", row.partition("also called")[2])
+            flag = next((each[2:] for each in others if each.startswith("--")), None)
+            flags |= dict.fromkeys([name, *(each for each in others if not each.startswith("--"))], flag)
+        for name, flag in (flags | dict.fromkeys(["client.id", "source.security.protocol", "misspelt"])).items():
+            value = SAMPLES.get(name, "a")
+            values = FLAGS | {"excludeTopics": ["x"], "groups": ["x"], "volume": {"existingClaim": "c"},
+                              "settings": {name: value} | ({"until": "caught-up"} if name == "timeout" else {})}
+            with self.subTest(name):
+                if flag:
+                    self.assertEqual(self.mirror_settings(values)[flag], value if isinstance(value, str) else json.dumps(value))
+                else:
+                    self.assert_refused(values, f"settings.{name} has no effect .*; (use|put|check) ")
+
+    def test_settings_that_a_flag_cannot_take_are_refused(self):
+        for values, pattern in (({"settings": {"dry.run": "ture"}}, "true or false"), ({"settings": {"topics": ""}}, "topics is missing"),
+                                ({"settings": {"topic.prefix": "${env:ZONE}"}}, r"write \$\(NAME\)"),
+                                ({"settings": {"throttle": "1MB/s"}, "extraArgs": ["--throttle", "2MB/s"]}, "keep one")):
+            self.assert_refused(FLAGS | values, pattern)
+
+    def test_a_dry_run_copies_nothing(self):
+        clusters = {"source": self.lead("--generate=orders:1:10kB"), "target": self.lead(), "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
+        for settings, is_copied in ({"dry.run": True}, False), ({"until": "caught-up"}, True):
+            self.check(EXIT_DONE, *self.command_of(self.render(FLAGS | clusters | {"settings": settings}), "Deployment"))
+            listed = self.check(EXIT_DONE, "doctor", "--list", "--bootstrap-server", clusters["target"]["bootstrapServers"]).stdout
+            self.assertEqual("orders" in listed, is_copied, listed)
+
+    def test_with_flags_only_the_listed_groups_are_copied(self):
+        self.assertEqual([self.mirror_settings(FLAGS | {"groups": each}).get("group") for each in ([], [".*"])], [None, ".*"])
+
+    def test_a_single_alias_has_the_name_of_the_release(self):
+        objects = self.render({"east": FOLLOW}, self.parent("east"))
+        self.assertEqual({each["metadata"]["name"] for each in objects}, {"rel"})
+        self.assertEqual(spec_of(objects, "StatefulSet")["selector"]["matchLabels"],
+                         {"app.kubernetes.io/name": "slipstream", "app.kubernetes.io/instance": "rel"})
+
+    def test_several_aliases_have_their_own_names(self):
+        parent = self.parent("east", "west")
+        for east, west, names in (({}, {}, ["rel-east", "rel-west"]), ({"enabled": True}, {"enabled": False}, ["rel-east"]),
+                                  ({"nameOverride": "slipstream"}, {}, ["rel", "rel-west"])):
+            objects = self.render({"east": FOLLOW | east, "west": FOLLOW | west}, parent)
+            for kind in "StatefulSet", "ConfigMap", "Service", "ServiceAccount":
+                self.assertEqual(named(objects, kind), names)
+
+    def test_an_installed_alias_keeps_its_name(self):
+        first = {"labels": {"app.kubernetes.io/name": "slipstream", "app.kubernetes.io/component": "follow"}}
+        both = {"east": FOLLOW, "west": FOLLOW}
+        for installed, values, names in (({"rel": first}, both | {"west": LEAST}, ["rel", "rel-west"]),
+                                         ({"rel": first}, both | {"west": FOLLOW | {"nameOverride": "slipstream"}}, ["rel", "rel-east"]),
+                                         ({"rel": first | {"annotations": {"slipstream/alias": "east"}}}, both, ["rel", "rel-west"]),
+                                         ({"rel-east": {"labels": {"app.kubernetes.io/name": "east"}}}, {"east": FOLLOW}, ["rel-east"])):
+            self.assertEqual(named(self.render(values, self.parent(*values, installed=installed)), "ConfigMap"), names)
+        self.assert_refused(both, "east or west; set nameOverride=slipstream", self.parent(*both, installed={"rel": first}))
+
+    def test_two_aliases_can_share_an_account(self):
+        accounts = {"east": {"name": "copier", "annotations": {"role": "r"}}, "west": {"name": "copier", "create": False}}
+        objects = self.render({alias: LEAST | {"serviceAccount": each} for alias, each in accounts.items()}, self.parent(*accounts))
+        self.assertEqual(named(objects, "ServiceAccount"), ["copier"])
+
+    def test_the_check_gets_the_store_of_the_backup(self):
+        for values, lines in (({"settings": {"to": "s3://other/p", "s3.region": "r"}}, ["to=s3://other/p", "s3.region=r"]),
+                              ({"extraArgs": ["--endpoint", "http://127.0.0.1:3", "--key-file=/k", "--path-style", "--to=s3://$(BUCKET)/p"]},
+                               ["s3.endpoint=http://127.0.0.1:3", "key.file=/k", "s3.path.style=true", "to=s3://${env:BUCKET}/p"]),
+                              ({"settings": {"s3.profile": "old"},
+                                "extraArgs": ["--region=flag", "-X", "s3.region=property", "-Xs3.profile=p", "--property=s3.ca.location=/ca"]},
+                               ["s3.region=flag", "s3.profile=p", "s3.ca.location=/ca"])):
+            data = files_of(self.render(BACKUP | values), "rel-check")
+            self.assertLessEqual(set(lines), set(data["restore.properties"].splitlines()))
+
+    def test_the_check_reads_what_the_backup_has_written(self):
+        (self.work / "key").write_text("the key of the encrypted backup\n")
+        objects = self.render(BACKUP | {"source": self.lead("--generate=orders:1:10kB"), "http": {"host": "127.0.0.1", "port": free_port_range(1)},
+                                        "store": {"location": "/data/unused"}, "volume": {"existingClaim": "c"}, "logFormat": "json",
+                                        "settings": {"to": str(self.work / "store")},
+                                        "extraArgs": ["--until=caught-up", "--key-file", str(self.work / "key")]})
+        for kind in "Deployment", "CronJob":
+            self.check(EXIT_DONE, *self.command_of(objects, kind))
+
+    def test_the_check_has_a_deadline_and_prefers_the_backups_node(self):
+        objects = self.render(BACKUP | {"volume": {"existingClaim": "c"}})
+        self.assertEqual(spec_of(objects, "CronJob")["activeDeadlineSeconds"], 86400)
+        [near] = pod_of(objects, "CronJob")["affinity"]["podAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
+        self.assertEqual(near["podAffinityTerm"]["labelSelector"], spec_of(objects, "Deployment")["selector"])
+        self.assertNotIn("affinity", pod_of(objects, "Deployment"))
+
+    def test_the_alerts_include_the_check(self):
+        groups = spec_of(self.render(LEAST | {"monitoring": {"alerts": True}}), "PrometheusRule")["groups"]
+        self.assertLessEqual({"SlipstreamDown", "SlipstreamCheckFailed"}, {rule["alert"] for group in groups for rule in group["rules"]})
+
+    def test_the_log_format_applies_to_restore_and_the_check(self):
+        for kind, values in ("Job", BACKUP | {"command": "restore"}), ("CronJob", BACKUP):
+            for more, expected in ({}, []), ({"logFormat": "json"}, ["--log-format=json"]):
+                self.assertEqual([each for each in self.command_of(self.render(values | more), kind) if "log-format" in each], expected)
+
+    def test_a_jaas_line_is_refused_only_for_its_secrets(self):
+        public = 'a.LoginModule required extension_logicalCluster="lkc-1" extension_identityPoolId="pool-1" awsDebugCreds=true'
+        self.render(LEAST | {"settings": {"sasl.jaas.config": public + ";"}})
+        self.assert_refused(LEAST | {"settings": {"sasl.jaas.config": public + ' clientSecret="x";'}}, "would be readable")
+
+    def test_the_global_values_of_images_apply(self):
+        common = {"imageRegistry": "near.example", "imagePullSecrets": ["a", {"name": "b"}]}
+        for image, expected in (({"registry": "far.example", "repository": "r"}, "near.example/r:1"),
+                                ({"repository": "own.example/r"}, "own.example/r:1")):
+            pod = pod_of(self.render(LEAST | {"global": common, "image": image | {"tag": "1", "pullSecrets": ["a"]}}), "Deployment")
+            self.assertEqual((pod["containers"][0]["image"], pod["imagePullSecrets"]), (expected, [{"name": "a"}, {"name": "b"}]))
+
+    def test_a_probe_has_one_handler(self):
+        probes = {"livenessProbe": {"exec": {"command": ["/slipstream", "--version"]}}, "readinessProbe": {"tcpSocket": {"port": "http"}}}
+        [container] = pod_of(self.render(FOLLOW | probes), "StatefulSet")["containers"]
+        self.assertEqual([container[name].keys() & {"exec", "tcpSocket", "httpGet"} for name in (*probes, "startupProbe")],
+                         [{"exec"}, {"tcpSocket"}, {"httpGet"}])
+
+    def test_a_value_of_other_charts_is_refused_with_ours(self):
+        for theirs, ours in {"imagePullSecrets": "image.pullSecrets", "containerSecurityContext": "securityContext", "extraEnvVars": "env"}.items():
+            self.assert_refused(LEAST | {theirs: []}, f"{theirs} .*; use {ours}")
+
+
+if __name__ == "__main__":
+    unittest.main()
