@@ -20,7 +20,7 @@ namespace slipstream {
 // is tried again for `patience`, and then becomes the fact.
 //
 // Ask in this order, so that records which arrive or expire meanwhile cause no finding: take the positions from the
-// job, AskAsCopy, take CopyNote::sent_to from the job, AskAsSource, AskSizes.
+// job, AskAsCopy, take ExpectedCopy::sent_to from the job, AskAsSource, AskSizes.
 class AuditedCluster {
  public:
   // `known` names the cluster and its brokers. `name`: "source" or "target", for messages. Cancelling `owner` ends

@@ -4,12 +4,12 @@
 
 namespace slipstream {
 
-CopyNote CopyNote::SameOffsets(Offset begin, Offset confirmed, Offset sent) {
+ExpectedCopy ExpectedCopy::SameOffsets(Offset begin, Offset confirmed, Offset sent) {
   begin = std::min(begin, confirmed);
   return {.pairs = {{confirmed, confirmed}, {begin, begin}}, .sent_to = sent};
 }
 
-CopyBounds CopyNote::PlaceOf(Offset source) const {
+CopyBounds ExpectedCopy::PlaceOf(Offset source) const {
   CopyPair later = position();
   if (source >= later.source) return {later.copy, later.copy};
   for (const CopyPair& pair : pairs) {

@@ -1,4 +1,4 @@
-// What a job's notes say about the copy of one partition, in a form that all jobs share. Pure.
+// What the audit expects of one partition's copy, from a job's checkpoint or from its state. Pure.
 #pragma once
 
 #include <optional>
@@ -19,9 +19,9 @@ struct CopyBounds {
   Offset lowest, highest;
 };
 
-struct CopyNote {
+struct ExpectedCopy {
   // For a copy with the source's offsets, which is to have all records from `begin` on.
-  static CopyNote SameOffsets(Offset begin, Offset confirmed, Offset sent);
+  static ExpectedCopy SameOffsets(Offset begin, Offset confirmed, Offset sent);
 
   // Returns where the first record from `source` on lies. Each copied record takes one offset of the copy, and at least
   // one of the source. Offsets outside the pairs get the nearest one.

@@ -1,4 +1,4 @@
-// All that an audit knows: what the notes of a job say to expect, and what both sides said just now. Plain data.
+// All that an audit knows: what a job expects of its copy, and what both sides said just now. Plain data.
 //
 // A StatusOr that nobody has filled is an error, so nothing is proven unless somebody has asked.
 #pragma once
@@ -58,7 +58,7 @@ struct TopicOrder {
   bool is_handed_over = false;
   Uuid source_id, copy_id;  // zero: any
   int16_t replicas = 0;     // that the job has created it with; 0: any
-  std::map<int32_t, CopyNote> notes;
+  std::map<int32_t, ExpectedCopy> notes;
   std::optional<std::set<int32_t>> share;  // the partitions to judge; nullopt: all
 
   // The deletion settings that the copy is to have: the source's, with what the user has changed. They excuse a later
@@ -78,7 +78,7 @@ struct TopicFacts : TopicOrder {
   std::map<int32_t, absl::StatusOr<Offset>> retained_from;  // the source's first offset that no retention.ms covers
   std::map<int32_t, absl::StatusOr<Offset>> raised_from;    // the source's first offset after `former.bytes_until`
   std::map<int32_t, absl::StatusOr<int64_t>> copy_bytes;
-  // Where CopyNote::last_epoch ends at the source. Only for partitions that have had an election since, if it can tell.
+  // Where ExpectedCopy::last_epoch ends at the source. Only after an election, and if the source knows.
   std::map<int32_t, absl::StatusOr<EpochEndOffset>> epoch_ends;
 };
 

@@ -56,10 +56,10 @@ bool Fails(const Judgement& judgement, Promise promise) {
 }
 
 // The facts of one partition, if both sides have responded and it has a note.
-struct NotedPartition {
+struct PartitionToJudge {
   int32_t index;
   LogEnds source, copy;
-  const CopyNote& note;
+  const ExpectedCopy& note;
 
   Offset first() const { return std::max(source.start, note.origin().source); }  // that the copy needs
   CopyBounds FirstPlace() const {
@@ -75,7 +75,7 @@ absl::StatusOr<Value> FactOf(const std::map<int32_t, absl::StatusOr<Value>>& fac
 }
 
 // Returns nullopt if the retention that was asked for does not explain the copy's start.
-std::optional<Judgement> JudgeByRetention(const TopicFacts& topic, const NotedPartition& partition) {
+std::optional<Judgement> JudgeByRetention(const TopicFacts& topic, const PartitionToJudge& partition) {
   if (!topic.asked.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.asked.status());
   const RetentionLimits limits = RetentionOf(*topic.asked);
   const int64_t lacking = std::max<int64_t>(0, partition.copy.start - partition.FirstPlace().highest);
@@ -106,8 +106,8 @@ std::optional<Judgement> JudgeByRetention(const TopicFacts& topic, const NotedPa
   return open;
 }
 
-Judgement JudgeStart(const TopicFacts& topic, const NotedPartition& partition) {
-  const CopyNote& note = partition.note;
+Judgement JudgeStart(const TopicFacts& topic, const PartitionToJudge& partition) {
+  const ExpectedCopy& note = partition.note;
   const int64_t left_out = note.origin().source - partition.source.start;
   if (left_out > 0 && note.start_excuse.empty() && note.origin().copy == Offset{0})
     return {Cause::kStartLost, absl::StrCat("it begins with the source's offset ", note.origin().source.value),
@@ -123,7 +123,7 @@ Judgement JudgeStart(const TopicFacts& topic, const NotedPartition& partition) {
   return {Cause::kAgrees};
 }
 
-Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Promise promise) {
+Judgement JudgeEnd(const TopicFacts& topic, const PartitionToJudge& partition, Promise promise) {
   const auto& [index, source, copy, note] = partition;
   const CopyPair position = note.position();
   const auto ends = [](Offset at, Offset expected) {
@@ -148,8 +148,8 @@ Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Pro
 }
 
 // Judges what equal offsets hide: a side has lost its newest records and got others, or deleted keys live on.
-Judgement JudgeHistory(const TopicFacts& topic, const NotedPartition& partition) {
-  const CopyNote& note = partition.note;
+Judgement JudgeHistory(const TopicFacts& topic, const PartitionToJudge& partition) {
+  const ExpectedCopy& note = partition.note;
   if (note.replaced > 0) return {Cause::kEndLost, "others have written at their offsets", note.replaced};
   if (const auto found = topic.epoch_ends.find(partition.index); found != topic.epoch_ends.end() && note.last_epoch) {
     const absl::StatusOr<EpochEndOffset>& now = found->second;
@@ -172,17 +172,17 @@ Judgement Worse(const Judgement& one, const Judgement& other, Promise promise) {
 }
 
 // REQUIRES: both sides have the topic.
-std::optional<NotedPartition> FindNoted(const TopicFacts& topic, int32_t index) {
+std::optional<PartitionToJudge> FindPartitionToJudge(const TopicFacts& topic, int32_t index) {
   const absl::StatusOr<LogEnds> source = FactOf(topic.source->partitions, index);
   const absl::StatusOr<LogEnds> copy = FactOf(topic.copy->partitions, index);
   const auto note = topic.notes.find(index);
   if (!source.ok() || !copy.ok() || note == topic.notes.end() || note->second.pairs.empty()) return std::nullopt;
-  return NotedPartition{index, *source, *copy, note->second};
+  return PartitionToJudge{index, *source, *copy, note->second};
 }
 
 // REQUIRES: both sides have the topic.
 Judgement JudgePartition(const TopicFacts& topic, int32_t index, Promise promise) {
-  if (const std::optional<NotedPartition> noted = FindNoted(topic, index)) {
+  if (const std::optional<PartitionToJudge> noted = FindPartitionToJudge(topic, index)) {
     const Judgement by_offsets = Worse(JudgeEnd(topic, *noted, promise), JudgeStart(topic, *noted), promise);
     Judgement worst = Worse(by_offsets, JudgeHistory(topic, *noted), promise);
     const CopyPair position = noted->note.position();
@@ -305,7 +305,7 @@ std::vector<LateStart> FindStarts(const TopicFacts& topic, const Predicate& is_w
   std::vector<LateStart> starts;
   if (JudgeIdentity(topic)) return starts;
   for (const auto& [index, note] : topic.notes)
-    if (const std::optional<NotedPartition> noted = FindNoted(topic, index); noted && is_wanted(*noted))
+    if (const std::optional<PartitionToJudge> noted = FindPartitionToJudge(topic, index); noted && is_wanted(*noted))
       starts.push_back({index, noted->first()});
   return starts;
 }
@@ -355,7 +355,7 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
   return report;
 }
 
-void CountExcusedWithoutNote(const TopicFacts& topic, AuditItem& item) {
+void CountExcusedOffsets(const TopicFacts& topic, AuditItem& item) {
   if (!topic.source.ok() || !topic.copy.ok() || topic.notes.contains(item.partition)) return;
   const auto source = topic.source->partitions.find(item.partition), copy = topic.copy->partitions.find(item.partition);
   if (source == topic.source->partitions.end() || !source->second.ok()) return;
@@ -370,11 +370,11 @@ void CountExcusedWithoutNote(const TopicFacts& topic, AuditItem& item) {
 }
 
 std::vector<LateStart> FindLateStarts(const TopicFacts& topic) {
-  return FindStarts(topic, [](const NotedPartition& partition) { return partition.MayStartLate(); });
+  return FindStarts(topic, [](const PartitionToJudge& partition) { return partition.MayStartLate(); });
 }
 
 std::vector<LateStart> FindStartsInDoubt(const TopicFacts& topic) {
-  return FindStarts(topic, [&](const NotedPartition& partition) {
+  return FindStarts(topic, [&](const PartitionToJudge& partition) {
     return JudgeStart(topic, partition).cause == Cause::kStartInDoubt;
   });
 }

@@ -20,7 +20,7 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused = RefusedChecks
 
 // Adds to an excused partition how many offsets the source still has after the copy's end. Judge needs a note for that.
 // REQUIRES: the copy has the offsets of the source, as a link's has.
-void CountExcusedWithoutNote(const TopicFacts& topic, AuditItem& item);
+void CountExcusedOffsets(const TopicFacts& topic, AuditItem& item);
 
 // A partition whose copy may start after the first record that it needs.
 struct LateStart {
@@ -30,7 +30,7 @@ struct LateStart {
 // Returns those for which the verdict depends on `retained_from` and `copy_bytes`.
 std::vector<LateStart> FindLateStarts(const TopicFacts& topic);
 // Returns those that no retention excuses, and whose notes only give bounds. The caller may search the copy for the
-// first record from `first` on, and set CopyNote::first_place.
+// first record from `first` on, and set ExpectedCopy::first_place.
 std::vector<LateStart> FindStartsInDoubt(const TopicFacts& topic);
 
 // Checks a value of --excuse: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or acls. NAME may be *.

@@ -11,7 +11,7 @@ namespace slipstream {
 
 struct DeletedRecords {
   TopicPartition partition;  // of the source
-  const CopyNote* note = nullptr;
+  const ExpectedCopy* note = nullptr;
   Offset copy_start;
   Timestamp oldest;  // that the copy must keep
 

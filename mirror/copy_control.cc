@@ -136,7 +136,7 @@ void CopyControl::Begin(MirroredPartition& partition) {
   const bool needs_runs = config_.groups.size() > 0 || config_.purged.size() > 0;
   partition.offsets.KeepRuns(needs_runs ? CopiedOffsets::kBytesForGroups : CopiedOffsets::kBytesForAudits);
   pump_.Seek(partition, position);
-  if (checkpoints_.Begin(partition, position)) OnNoted(partition);
+  if (checkpoints_.Begin(partition, position)) OnCheckpointStored(partition);
 }
 
 void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
@@ -148,8 +148,8 @@ void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
                "for the first run between two clusters. Later, name the topic: --start-at TOPIC=end")});
 }
 
-void CopyControl::OnNoted(MirroredPartition& partition) {
-  if (partition.is_attached()) return pump_.OnEpochNoted(partition);
+void CopyControl::OnCheckpointStored(MirroredPartition& partition) {
+  if (partition.is_attached()) return pump_.OnEpochStored(partition);
   if (Of(partition).hold == Holding::kAwaitsCheckpoint) {
     Of(partition).hold = Holding::kReserved;
     return;
@@ -175,7 +175,7 @@ asio::awaitable<void> CopyControl::AwaitFirstTimes() {
     co_await pause.For(kLookForFirstTimes);
     if (tasks_.cancelled()) break;
     for (const auto& [name, partition] : std::exchange(without_time_, {}))
-      if (partition->state() == MirrorState::kFindingPosition) OnNoted(*partition);
+      if (partition->state() == MirrorState::kFindingPosition) OnCheckpointStored(*partition);
     StartNewFlows();
   }
   awaits_times_ = false;

@@ -101,7 +101,7 @@ class CopyControl final : private RecordPumps::Owner, private CheckpointKeeper::
   void OnHole(MirroredPartition& partition) override { tombstones_.OnHole(partition.source); }
   void OnMetadataNeeded() override { clusters_.WantRefresh(); }
   bool IsHeardByGroup() const override { return !is_heard_ || is_heard_(); }
-  void OnNoted(MirroredPartition& partition) override;
+  void OnCheckpointStored(MirroredPartition& partition) override;
   asio::awaitable<void> AwaitFirstTimes();
   // Calls UseLeaders at once, unless a large mirror has done so too often. One later call then serves all requests.
   void UseLeadersSoon() override;

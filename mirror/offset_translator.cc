@@ -141,7 +141,7 @@ asio::awaitable<absl::StatusOr<TargetPlace>> OffsetTranslator::PlaceOf(TopicPart
   const Offset copied_to = checkpoint->next.source;
   if (offset > copied_to && has_source()) co_return co_await ExplainUncopied(name, offset, copied_to);
   // Beyond the last pair the target may have records that its own producers have written since a failover.
-  const NotedPlace noted = TranslateByCheckpoint(*checkpoint, std::min(offset, copied_to));
+  const TranslatedPlace noted = TranslateByCheckpoint(*checkpoint, std::min(offset, copied_to));
   TargetPlace place{noted.lowest, offset <= copied_to && noted.lowest == noted.highest};
   if (has_source()) {
     const PlaceSearch search{source_records_, target_records_, name, copy, std::numeric_limits<int64_t>::max()};

@@ -92,7 +92,7 @@ AuditFacts ReadLogDirFacts(FileIo& io, const std::filesystem::path& log_dir, con
     for (auto log = logs.lower_bound({name, 0}); log != logs.end() && log->first.topic == name; ++log) {
       const LogEnds& ends = log->second.ends;
       topic.source->partitions[log->first.partition] = ends;
-      topic.notes[log->first.partition] = CopyNote::SameOffsets(ends.start, ends.end, ends.end);
+      topic.notes[log->first.partition] = ExpectedCopy::SameOffsets(ends.start, ends.end, ends.end);
       AddLogOnDisk(io, log_dir, starts, log->first, log->second, topic);
     }
   }

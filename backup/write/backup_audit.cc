@@ -28,7 +28,8 @@ void AddMark(const PartitionMark& mark, int32_t index, Offset fetched_to, TopicF
   Offset whole_to = mark.end;
   for (const OffsetRange& gap : mark.gaps) whole_to = std::min(whole_to, gap.from);
   topic.copy->partitions[index] = LogEnds{mark.start, whole_to};
-  CopyNote& note = topic.notes[index] = CopyNote::SameOffsets(mark.start, whole_to, std::max(whole_to, fetched_to));
+  ExpectedCopy& note = topic.notes[index] =
+      ExpectedCopy::SameOffsets(mark.start, whole_to, std::max(whole_to, fetched_to));
   // A new leader's log may begin earlier than that of the one before.
   note.start_excuse = "an earlier leader had deleted them";
 }

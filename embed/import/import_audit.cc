@@ -42,7 +42,7 @@ std::vector<TopicFacts> ImportAudit::ListTopics() const {
       const Offset end = partition.position.offset;
       topic.source_id = partition.position.topic_id;
       topic.copy->partitions[entry->first.partition] = LogEnds{Offset{0}, end};
-      CopyNote& note = topic.notes[entry->first.partition] = CopyNote::SameOffsets(Offset{0}, end, end);
+      ExpectedCopy& note = topic.notes[entry->first.partition] = ExpectedCopy::SameOffsets(Offset{0}, end, end);
       note.goal = partition.goal;
     }
   }

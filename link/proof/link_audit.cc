@@ -98,14 +98,15 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
   if (parts_.linked.own_settings().contains(copy)) taken_over_[copy] = parts_.linked.StartsOf(copy);
   if (const auto promoted = parts_.linked.promoted().find(copy); promoted != parts_.linked.promoted().end()) {
     int32_t number = 0;
-    for (const Offset end : promoted->second.ends) topic.notes[number++] = CopyNote::SameOffsets(Offset{0}, end, end);
+    for (const Offset end : promoted->second.ends)
+      topic.notes[number++] = ExpectedCopy::SameOffsets(Offset{0}, end, end);
     return;
   }
   // The state of a partition that is not being copied says why, so a running link needs no finding about it.
   if (order_.moment == Moment::kRunning) topic.share.emplace();
   const LinkedPartitions::Map& all = link_.partitions();
   for (auto each = all.lower_bound({topic.name, 0}); each != all.end() && each->first.topic == topic.name; ++each) {
-    const std::optional<CopyNote> note = NoteOf(*each->second);
+    const std::optional<ExpectedCopy> note = ExpectedCopyFor(*each->second);
     if (note) topic.notes[each->first.partition] = *note;
     if (topic.share && (note || parts_.member.image().Find(each->second->copy.target) == nullptr))
       topic.share->insert(each->first.partition);
@@ -130,7 +131,7 @@ void LinkAudit::AddSettings(TopicFacts& topic) const {
     topic.source_settings_read = absl::FailedPreconditionError("the link has not read the topic's settings");
 }
 
-std::optional<CopyNote> LinkAudit::NoteOf(const LinkedPartition& partition) const {
+std::optional<ExpectedCopy> LinkAudit::ExpectedCopyFor(const LinkedPartition& partition) const {
   const MirroredPartition& copy = partition.copy;
   const bool is_copying = order_.asks_source && order_.moment != Moment::kAfterCutOver;
   if (copy.copied_to < Offset{0} || (is_copying ? copy.state() != MirrorState::kRunning : copy.needs_help()))
@@ -143,7 +144,7 @@ std::optional<CopyNote> LinkAudit::NoteOf(const LinkedPartition& partition) cons
   // The last batch counts once it is compared with the source's.
   const bool is_compared = !partition.last_batch || !is_copying;
   const Offset confirmed = is_compared ? copy.copied_to : std::min(partition.last_batch->base_offset, copy.copied_to);
-  CopyNote note = CopyNote::SameOffsets(Offset{0}, confirmed, copy.copied_to);
+  ExpectedCopy note = ExpectedCopy::SameOffsets(Offset{0}, confirmed, copy.copied_to);
   if (link_.config().PassesGaps(copy.source.topic)) note.gap_excuse = "--on-gap continue";
   note.has_keys_in_doubt = order_.moment == Moment::kBeforeCutOver && link_.tombstones().IsInDoubt(copy.source);
   return note;
@@ -202,7 +203,7 @@ asio::awaitable<AuditReport> LinkAudit::Run() {
   for (AuditItem& item : report.items) {
     AddReason(item);
     if (item.kind == ItemKind::kPartition && item.cause == Cause::kFlag)  // a stopped partition has no note
-      CountExcusedWithoutNote(*topics.at(item.name), item);
+      CountExcusedOffsets(*topics.at(item.name), item);
     // A group that the source has forgotten is mostly out of use. It gets a warning, and holds up no cut-over.
     if (item.cause == Cause::kGroupAhead && forgotten_.contains(item.name)) item.fails = false;
   }
@@ -235,7 +236,7 @@ asio::awaitable<void> LinkAudit::Ask() {
     co_await source.AskAsSource(facts_);
   else
     RecallSource();
-  CompleteNotes();
+  CompleteExpectedCopies();
   if (order_.asks_source) co_await AskMissingSettings(source);
   co_await copy.AskSizes(facts_);
   if (groups) co_await groups->Complete();
@@ -326,7 +327,7 @@ void LinkAudit::RecallSource() {
   }
 }
 
-void LinkAudit::CompleteNotes() {
+void LinkAudit::CompleteExpectedCopies() {
   for (TopicFacts& topic : facts_.topics) {
     for (auto& [number, note] : topic.notes) {
       const LinkedPartition* const partition = FindPartition(topic.name, number);
@@ -343,7 +344,7 @@ void LinkAudit::CompleteNotes() {
       if (!source.ok() || copy == topic.copy->partitions.end() || !copy->second.ok()) continue;
       const Offset end = std::min(source->end, copy->second->end);
       const Offset begin = taken_over_.contains(topic.copy_name) ? copy->second->start : Offset{0};
-      topic.notes.try_emplace(number, CopyNote::SameOffsets(begin, end, end));
+      topic.notes.try_emplace(number, ExpectedCopy::SameOffsets(begin, end, end));
     }
   }
 }

@@ -43,7 +43,7 @@ class LinkAudit {
   void AddCopy(const std::string& copy, const LinkedTopic& linked);
   void AddUncopied();  // topics that are selected or named, and have no copy
   void AddSettings(TopicFacts& topic) const;
-  std::optional<CopyNote> NoteOf(const LinkedPartition& partition) const;
+  std::optional<ExpectedCopy> ExpectedCopyFor(const LinkedPartition& partition) const;
   const LinkedPartition* FindPartition(const std::string& source_topic, int32_t number) const;
 
   // --- the questions
@@ -55,7 +55,7 @@ class LinkAudit {
   // Asks for the source's settings that the link has not read. REQUIRES: `source` of the topics is filled.
   asio::awaitable<void> AskMissingSettings(AuditedCluster& source);
   void RecallSource();
-  void CompleteNotes();
+  void CompleteExpectedCopies();
   // A topic that a failback took over had deleted records by its own settings. Its proof begins where it started then.
   void AcceptStartsOfFailback(const Starts& settled);
   void AddReason(AuditItem& item) const;

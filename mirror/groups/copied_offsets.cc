@@ -125,7 +125,7 @@ std::optional<Offset> CopiedOffsets::Translate(Offset source) const {
   }
 }
 
-std::optional<NotedPlace> CopiedOffsets::FindPairsAround(Offset source) const {
+std::optional<TranslatedPlace> CopiedOffsets::FindPairsAround(Offset source) const {
   if (source < begin_.source || source >= StartOfRuns().source) return std::nullopt;
   const auto after = std::ranges::upper_bound(pairs_, source, {}, &OffsetPair::source);
   MirrorCheckpoint around;

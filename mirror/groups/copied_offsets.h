@@ -37,7 +37,7 @@ class CopiedOffsets {
   // nullopt: the runs begin later. REQUIRES: everything below `source` is copied.
   std::optional<Offset> Translate(Offset source) const;
   // Returns the pairs around an offset whose run was dropped; nullopt: it was not, or it lies before Begin.
-  std::optional<NotedPlace> FindPairsAround(Offset source) const;
+  std::optional<TranslatedPlace> FindPairsAround(Offset source) const;
 
   // Differs after each Begin, also between objects. While it stays, each record is copied once and keeps its place.
   uint32_t generation() const { return generation_; }

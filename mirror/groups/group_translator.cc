@@ -48,7 +48,7 @@ GroupCommit CommitAt(const MirroredPartition& partition, const FetchedOffset& co
 }
 
 asio::awaitable<absl::StatusOr<LastPlace>> FindGroupPlace(const PlaceSearch& search, Offset source,
-                                                          std::optional<NotedPlace> noted, Offset target_end) {
+                                                          std::optional<TranslatedPlace> noted, Offset target_end) {
   SLIP_CO_ASSIGN_OR_RETURN(const TargetPlace place, co_await FindTargetPlace(search, source, noted));
   LastPlace found{source, place.offset, place.offset, place.counts_to};
   // Before the oldest pair the copy may not have begun yet.
@@ -171,7 +171,7 @@ asio::awaitable<absl::Status> GroupTranslator::Search(const std::string& group, 
   const uint32_t generation = partition->offsets.generation();
   PlaceSearch search{source_records_, target_records_, partition->source, partition->target, kCountedOffsetsMax};
   search.last = LastPlaceOf(group, *partition);
-  std::optional<NotedPlace> noted = partition->offsets.FindPairsAround(source);
+  std::optional<TranslatedPlace> noted = partition->offsets.FindPairsAround(source);
   if (noted) {
     search.unbroken_from = noted->before->target;
   } else if (const std::optional<MirrorCheckpoint> checkpoint = copies_.checkpoint_of(*partition)) {

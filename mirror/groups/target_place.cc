@@ -45,7 +45,7 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> CountRecords(PartitionRe
 
 // nullopt: the source lacks records by now that may have been copied, or some were copied twice.
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> CountToTarget(PartitionReader& source, TopicPartition partition,
-                                                                     Offset offset, NotedPlace around) {
+                                                                     Offset offset, TranslatedPlace around) {
   const absl::StatusOr<std::optional<int64_t>> before =
       co_await CountRecords(source, partition, around.before->source, offset);
   if (!before.ok()) co_return before.status();
@@ -59,7 +59,7 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> CountToTarget(PartitionRe
 }
 
 // Returns the places from which a count to `offset` may begin: the exact ones first, and of those the nearest.
-std::vector<LastPlace> ChooseCountStarts(const PlaceSearch& search, Offset offset, const NotedPlace& noted) {
+std::vector<LastPlace> ChooseCountStarts(const PlaceSearch& search, Offset offset, const TranslatedPlace& noted) {
   std::vector<LastPlace> starts;
   const auto distance = [offset](Offset from) { return std::abs(offset - from); };
   if (const std::optional<LastPlace>& last = search.last;
@@ -77,7 +77,7 @@ std::vector<LastPlace> ChooseCountStarts(const PlaceSearch& search, Offset offse
 
 // Counts forwards or backwards. nullopt: the source lacks records by now, or the copy may have jumped on the way.
 asio::awaitable<absl::StatusOr<std::optional<TargetPlace>>> CountFrom(const PlaceSearch& search, LastPlace start,
-                                                                      Offset offset, NotedPlace noted) {
+                                                                      Offset offset, TranslatedPlace noted) {
   const Offset from = std::min(start.source, offset), to = std::max(start.source, offset);
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<int64_t> count,
                            co_await CountRecords(search.source, search.at_source, from, to));
@@ -144,7 +144,7 @@ std::optional<Offset> UnbrokenFrom(const MirrorCheckpoint& checkpoint) {
 
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindNextRecord(PartitionReader& source, TopicPartition from,
                                                                       Offset offset, PartitionReader& target,
-                                                                      TopicPartition to, NotedPlace around) {
+                                                                      TopicPartition to, TranslatedPlace around) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_end, co_await source.EndOf(from));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
   // Records that the source has deleted by age may still be at the target, and the group has not read them.
@@ -158,7 +158,7 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindNextRecord(PartitionR
 }
 
 asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
-                                                             std::optional<NotedPlace> noted) {
+                                                             std::optional<TranslatedPlace> noted) {
   if (noted && noted->lowest == noted->highest) co_return TargetPlace{noted->lowest, true};
   std::vector<LastPlace> starts;
   if (noted) starts = ChooseCountStarts(search, offset, *noted);

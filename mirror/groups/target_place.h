@@ -44,7 +44,7 @@ std::optional<Offset> UnbrokenFrom(const MirrorCheckpoint& checkpoint);
 
 // `noted`: what the partition's checkpoint says about `offset`; nullopt: it has none. `search` outlives the call.
 asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
-                                                             std::optional<NotedPlace> noted);
+                                                             std::optional<TranslatedPlace> noted);
 
 // Finds the place of an offset of a compacted source by the first record after it. The records before a group's offset
 // are the older ones, so the two clusters have often removed different ones of them.
@@ -52,6 +52,6 @@ asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& 
 // the end, or the source has it again later, so that a later copy could be taken for it.
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindNextRecord(PartitionReader& source, TopicPartition from,
                                                                       Offset offset, PartitionReader& target,
-                                                                      TopicPartition to, NotedPlace around);
+                                                                      TopicPartition to, TranslatedPlace around);
 
 }  // namespace slipstream

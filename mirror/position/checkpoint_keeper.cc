@@ -24,8 +24,8 @@ CheckpointKeeper::CheckpointKeeper(TaskGroup& parent, const MirrorConfig& config
       pause_(tasks_),
       store_ended_(parent.io().get_executor()) {}
 
-CheckpointKeeper::Noted& CheckpointKeeper::Of(MirroredPartition& partition) {
-  return partitions_.try_emplace(partition.source, Noted{.partition = partition}).first->second;
+CheckpointKeeper::KeptPartition& CheckpointKeeper::Of(MirroredPartition& partition) {
+  return partitions_.try_emplace(partition.source, KeptPartition{.partition = partition}).first->second;
 }
 
 void CheckpointKeeper::NoteAvailable(bool are_available) {
@@ -61,7 +61,7 @@ void CheckpointKeeper::ReadAgain() {
 }
 
 void CheckpointKeeper::Load(MirroredPartition& partition) {
-  Noted& noted = Of(partition);
+  KeptPartition& noted = Of(partition);
   const MirrorCheckpoint* const stored = store_.Find(partition.target);
   if (noted.checkpoint) return;
   noted.replaced_producer_id = stored == nullptr ? -1 : stored->producer.producer_id;
@@ -106,7 +106,7 @@ asio::awaitable<absl::Status> CheckpointKeeper::RenewProducerIdFor(MirroredParti
 }
 
 bool CheckpointKeeper::Begin(MirroredPartition& partition, MirrorPosition position) {
-  Noted& noted = Of(partition);
+  KeptPartition& noted = Of(partition);
   std::optional<MirrorCheckpoint>& checkpoint = noted.checkpoint;
   const OffsetPair next{position.source_next, position.target_end};
   // The same place gets the same checkpoint again. The first one may still arrive, and must not undo a later epoch.
@@ -142,7 +142,7 @@ bool CheckpointKeeper::Begin(MirroredPartition& partition, MirrorPosition positi
 }
 
 void CheckpointKeeper::NoteLoss(MirroredPartition& partition, const MirrorPosition& position) {
-  Noted& noted = Of(partition);
+  KeptPartition& noted = Of(partition);
   const Offset source = position.gap_start >= Offset{0} ? position.gap_start : position.source_next;
   // It has no older pairs, since the records that are left lie at other offsets.
   noted.checkpoint = MirrorCheckpoint{.source_topic_id = partition.source_topic_id,
@@ -158,7 +158,7 @@ void CheckpointKeeper::NoteLoss(MirroredPartition& partition, const MirrorPositi
 }
 
 bool CheckpointKeeper::MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) {
-  Noted& noted = Of(partition);
+  KeptPartition& noted = Of(partition);
   LeaderEpoch& read_epoch = noted.checkpoint->read_epoch;
   if (epoch <= read_epoch) return true;
   // The first epoch does not wait, and none does while checkpoints cannot be stored.
@@ -175,7 +175,7 @@ bool CheckpointKeeper::MaySendEpoch(MirroredPartition& partition, LeaderEpoch ep
 }
 
 void CheckpointKeeper::BeforeDetach(MirroredPartition& partition) {
-  Noted& noted = Of(partition);
+  KeptPartition& noted = Of(partition);
   ++noted.detaches;
   noted.awaited_epoch = LeaderEpoch{-1};
   // The checkpoint of its jump may not be stored. The next mirror would not find what is written with this epoch.

@@ -24,10 +24,10 @@ class CheckpointKeeper {
   class Owner {
    public:
     virtual ~Owner() = default;
-    virtual bool IsHeardByGroup() const = 0;                 // false: another mirror may have the partitions by now
-    virtual void OnNoted(MirroredPartition& partition) = 0;  // it has waited for its checkpoint
+    virtual bool IsHeardByGroup() const = 0;  // false: another mirror may have the partitions by now
+    virtual void OnCheckpointStored(MirroredPartition& partition) = 0;  // it has waited for its checkpoint
     virtual void LookForPosition(MirroredPartition& partition, LostPosition lost) = 0;
-    virtual void UseLeadersSoon() = 0;  // follows one or more calls of OnNoted
+    virtual void UseLeadersSoon() = 0;  // follows one or more calls of OnCheckpointStored
   };
 
   // All outlive this.
@@ -59,7 +59,7 @@ class CheckpointKeeper {
   // Gets another one if the partition has used this one before. The target still knows its sequence then.
   asio::awaitable<absl::Status> RenewProducerIdFor(MirroredPartition& partition);
 
-  // Both return false if nothing may be sent before Owner::OnNoted.
+  // Both return false if nothing may be sent before Owner::OnCheckpointStored.
   bool Begin(MirroredPartition& partition, MirrorPosition position);
   bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch);
   void BeforeDetach(MirroredPartition& partition);
@@ -75,7 +75,7 @@ class CheckpointKeeper {
     InterruptibleSleep pause;
     bool is_done = false;
   };
-  struct Noted {
+  struct KeptPartition {
     MirroredPartition& partition;
     std::optional<MirrorCheckpoint> checkpoint;  // nullopt: this mirror has not copied it yet, or another one has since
     Offset noted_to;                             // the source offset in the stored checkpoint
@@ -96,7 +96,7 @@ class CheckpointKeeper {
     }
   };
 
-  Noted& Of(MirroredPartition& partition);
+  KeptPartition& Of(MirroredPartition& partition);
   // Stores the checkpoints of partitions that wait for theirs, and with `all` those of all that have moved. Returns
   // false if some wait still. Calls take turns, so that no older checkpoint arrives after the one that hands a
   // partition over.
@@ -107,8 +107,8 @@ class CheckpointKeeper {
   // another try.
   asio::awaitable<bool> YieldToOtherMirrors();
   bool HasProposals() const;
-  std::vector<Noted*> ListWaiting();  // for their checkpoints
-  std::vector<Noted*> ListWaitingOrMoved();
+  std::vector<KeptPartition*> ListWaiting();  // for their checkpoints
+  std::vector<KeptPartition*> ListWaitingOrMoved();
   asio::awaitable<void> StoreAllAndWake(std::shared_ptr<LastStore> wait);
   // Lets the next Store write the checkpoints again that the target has lost. An idle partition would never get one.
   asio::awaitable<bool> FindDeleted();
@@ -120,7 +120,7 @@ class CheckpointKeeper {
   MirrorClusters& clusters_;
   Owner& owner_;
   CheckpointStore store_;
-  std::map<TopicPartition, Noted> partitions_;
+  std::map<TopicPartition, KeptPartition> partitions_;
   std::set<TopicPartition> may_wait_;  // at least all partitions with an awaited_epoch or awaits_first_checkpoint
   TopicPartition sample_from_;
   ProducerStamp new_producer_;

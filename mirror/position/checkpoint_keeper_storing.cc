@@ -52,20 +52,20 @@ bool CheckpointKeeper::HasProposals() const {
   });
 }
 
-std::vector<CheckpointKeeper::Noted*> CheckpointKeeper::ListWaiting() {
-  std::vector<Noted*> waiting;
+std::vector<CheckpointKeeper::KeptPartition*> CheckpointKeeper::ListWaiting() {
+  std::vector<KeptPartition*> waiting;
   std::erase_if(may_wait_, [&](const TopicPartition& name) {
     const auto found = partitions_.find(name);
     if (found == partitions_.end()) return true;
-    Noted& noted = found->second;
+    KeptPartition& noted = found->second;
     if (noted.Waits()) waiting.push_back(&noted);
     return noted.awaited_epoch < LeaderEpoch{0} && !noted.awaits_first_checkpoint;
   });
   return waiting;
 }
 
-std::vector<CheckpointKeeper::Noted*> CheckpointKeeper::ListWaitingOrMoved() {
-  std::vector<Noted*> listed = ListWaiting();
+std::vector<CheckpointKeeper::KeptPartition*> CheckpointKeeper::ListWaitingOrMoved() {
+  std::vector<KeptPartition*> listed = ListWaiting();
   for (auto& [name, noted] : partitions_) {
     if (!noted.checkpoint || noted.Waits()) continue;
     const MirroredPartition& partition = noted.partition;
@@ -79,8 +79,8 @@ asio::awaitable<bool> CheckpointKeeper::YieldToOtherMirrors() {
   if (!HasProposals()) co_return true;
   const absl::Status read = co_await store_.Read();
   if (!read.ok() || tasks_.cancelled()) co_return HasToDoWithout();
-  for (Noted* const waiting : ListWaiting()) {
-    Noted& noted = *waiting;
+  for (KeptPartition* const waiting : ListWaiting()) {
+    KeptPartition& noted = *waiting;
     const MirrorCheckpoint* const stored = store_.Find(noted.partition.target);
     if (!noted.ProposesId() || !noted.checkpoint || stored == nullptr) continue;
     const int64_t id = stored->producer.producer_id;
@@ -112,8 +112,8 @@ asio::awaitable<bool> CheckpointKeeper::StoreNow(bool all) {
   };
   std::vector<Sent> all_sent;
   std::vector<CheckpointStore::Entry> entries;
-  for (Noted* const listed : all ? ListWaitingOrMoved() : ListWaiting()) {
-    Noted& noted = *listed;
+  for (KeptPartition* const listed : all ? ListWaitingOrMoved() : ListWaiting()) {
+    KeptPartition& noted = *listed;
     if (!noted.checkpoint) continue;
     if (noted.partition.is_attached()) noted.checkpoint = CheckpointNow(noted.partition);  // which keeps older pairs
     entries.push_back({noted.partition.target, *noted.checkpoint});
@@ -136,7 +136,7 @@ asio::awaitable<bool> CheckpointKeeper::StoreNow(bool all) {
   for (const Sent& sent : all_sent) {
     const auto found = partitions_.find(sent.source);
     if (found == partitions_.end() || found->second.detaches != sent.detaches) continue;
-    Noted& noted = found->second;
+    KeptPartition& noted = found->second;
     MirroredPartition& partition = noted.partition;
     const bool waits = sent.waited && noted.Waits(), is_running = partition.is_attached();
     const bool is_stored = stored.contains(partition.target);
@@ -151,7 +151,7 @@ asio::awaitable<bool> CheckpointKeeper::StoreNow(bool all) {
     if (!waits) continue;
     if (is_running) noted.checkpoint->read_epoch = std::exchange(noted.awaited_epoch, LeaderEpoch{-1});
     noted.awaits_first_checkpoint = false;
-    owner_.OnNoted(partition);
+    owner_.OnCheckpointStored(partition);
     has_begun = true;
   }
   if (has_begun) owner_.UseLeadersSoon();

@@ -72,7 +72,7 @@ void MirrorCheckpoint::DropUnusable() {
   });
 }
 
-NotedPlace TranslateByCheckpoint(const MirrorCheckpoint& checkpoint, Offset source) {
+TranslatedPlace TranslateByCheckpoint(const MirrorCheckpoint& checkpoint, Offset source) {
   OffsetPair later = checkpoint.next;
   if (source == later.source) return {later.target, later.target, later, later};
   for (const OffsetPair& pair : checkpoint.older) {

@@ -55,14 +55,14 @@ struct MirrorCheckpoint {
 ProducerStamp ProducerForJump(const ProducerStamp& producer, const ProducerStamp& unused);
 
 // Where a record of the source, or the next one that was copied, lies at the target.
-struct NotedPlace {
+struct TranslatedPlace {
   Offset lowest, highest;            // not before, and not behind
   std::optional<OffsetPair> before;  // the known pairs around the record; nullopt: it was copied before the oldest one
   OffsetPair after;
-  bool operator==(const NotedPlace&) const = default;
+  bool operator==(const TranslatedPlace&) const = default;
 };
 // REQUIRES: source <= checkpoint.next.source.
-NotedPlace TranslateByCheckpoint(const MirrorCheckpoint& checkpoint, Offset source);
+TranslatedPlace TranslateByCheckpoint(const MirrorCheckpoint& checkpoint, Offset source);
 
 // Returns the sequence number `count` records after `first`, or before it.
 int32_t SequenceAfter(int32_t first, int64_t count);

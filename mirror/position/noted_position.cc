@@ -340,11 +340,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
 
 }  // namespace
 
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
-                                                                                 TopicPartition from,
-                                                                                 PartitionReader& target,
-                                                                                 TopicPartition to,
-                                                                                 MirrorCheckpoint checkpoint) {
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionByCheckpoint(PartitionReader& source,
+                                                                                        TopicPartition from,
+                                                                                        PartitionReader& target,
+                                                                                        TopicPartition to,
+                                                                                        MirrorCheckpoint checkpoint) {
   const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
   if (!target_end.ok()) co_return target_end.status();
   std::optional<ProducerStamp> next;

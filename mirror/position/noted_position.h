@@ -63,19 +63,19 @@ struct EndsOfBothLogs {
   Offset source_start, source_end;
   Offset target_end;  // all in-sync replicas have it
 };
-// Returns the position if it follows from the ends alone, without reading a record; nullopt: see FindNotedPosition.
+// Returns the position if it follows from the ends alone, without a read; nullopt: see FindPositionByCheckpoint.
 std::optional<MirrorPosition> PositionFromEnds(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends);
 // nullopt: the checkpoint does not count, so the logs have to be compared.
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
-                                                                                 TopicPartition from,
-                                                                                 PartitionReader& target,
-                                                                                 TopicPartition to,
-                                                                                 MirrorCheckpoint checkpoint);
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionByCheckpoint(PartitionReader& source,
+                                                                                        TopicPartition from,
+                                                                                        PartitionReader& target,
+                                                                                        TopicPartition to,
+                                                                                        MirrorCheckpoint checkpoint);
 
 // Returns true if `ends` look as after a kill: the target has a few records more than the checkpoint says. Pure.
 bool LooksLikeOutdatedCheckpoint(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends);
-// Returns what FindNotedPosition does, in fewer round trips: it counts in the source while it checks that the target
-// still ends as in `ends`, with the noted producer's records. nullopt: it does not, so call FindNotedPosition.
+// Returns what FindPositionByCheckpoint does, in fewer round trips: it counts in the source while it checks that the
+// target still ends as in `ends`, with records of the checkpoint's producer. nullopt: it does not, so call that one.
 // REQUIRES: LooksLikeOutdatedCheckpoint(checkpoint, ends), and the target's end in `ends` was read before this call.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedCheckpoint(
     asio::io_context& io, PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to,

@@ -188,7 +188,8 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
       break;
     }
     case PositionFinding::kNoted: {
-      SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, co_await FindNotedPosition(source, from, target, to, *checkpoint));
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.noted,
+                               co_await FindPositionByCheckpoint(source, from, target, to, *checkpoint));
       break;
     }
     case PositionFinding::kSameOffsets: {

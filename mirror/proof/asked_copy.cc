@@ -51,8 +51,8 @@ std::vector<TopicFacts> NamedTopics(const MirrorConfig& config) {
   return topics;
 }
 
-CopyNote CopyNoteOf(const MirrorCheckpoint& checkpoint, const std::string& topic, const MirrorConfig& config) {
-  CopyNote copy;
+ExpectedCopy ExpectedCopyOf(const MirrorCheckpoint& checkpoint, const std::string& topic, const MirrorConfig& config) {
+  ExpectedCopy copy;
   copy.pairs.reserve(checkpoint.older.size() + 1);
   copy.pairs.push_back({checkpoint.next.source, checkpoint.next.target});
   for (const OffsetPair& pair : checkpoint.older) copy.pairs.push_back({pair.source, pair.target});

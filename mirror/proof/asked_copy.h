@@ -21,7 +21,7 @@ TopicFacts AskedTopic(const std::string& name, const MirrorConfig& config);
 // Returns the topics that the patterns name literally. Those that are excluded too have an excuse.
 std::vector<TopicFacts> NamedTopics(const MirrorConfig& config);
 // Returns a note that expects no record after `checkpoint`.
-CopyNote CopyNoteOf(const MirrorCheckpoint& checkpoint, const std::string& topic, const MirrorConfig& config);
+ExpectedCopy ExpectedCopyOf(const MirrorCheckpoint& checkpoint, const std::string& topic, const MirrorConfig& config);
 
 // The settings by which the source's topics delete records, by their names.
 using SourceLimits = std::map<std::string, absl::StatusOr<DescribedSettings>>;

@@ -58,7 +58,7 @@ asio::awaitable<std::set<std::string>> FindOnlyAtTarget(Admin& target, const Mir
   co_return ids;
 }
 
-CopyBounds BoundsOf(const CopyNote& note, Offset source, bool has_same_offsets) {
+CopyBounds BoundsOf(const ExpectedCopy& note, Offset source, bool has_same_offsets) {
   const CopyPair position = note.position();
   if (has_same_offsets) return {std::min(source, position.copy), source};
   if (source > position.source)
@@ -83,7 +83,7 @@ bool PlaceOffset(const TopicFacts& topic, Offset earlier, Offset later, bool has
     offset.is_copied = false;
     return true;
   }
-  const CopyNote& note = found->second;
+  const ExpectedCopy& note = found->second;
   const LogEnds *const source = EndsAt(topic.source, index), *const copy = EndsAt(topic.copy, index);
   if (note.goal) earlier = std::min(earlier, *note.goal);
   if (source != nullptr) earlier = std::min(earlier, source->end);  // a client may commit any offset

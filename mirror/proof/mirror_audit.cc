@@ -153,7 +153,7 @@ bool MirrorAudit::TakePositions(TopicFacts& topic, AuditFacts& facts) const {
     }
     share.insert(index);
     if (!now) continue;
-    CopyNote& note = topic.notes[index] = CopyNoteOf(*now, topic.name, config_);
+    ExpectedCopy& note = topic.notes[index] = ExpectedCopyOf(*now, topic.name, config_);
     if (facts.promise == Promise::kGoal) note.goal = partition.goal;
     topic.source_id = partition.source_topic_id;
     topic.copy_id = partition.target_topic_id.value_or(Uuid{});
@@ -194,7 +194,7 @@ void MirrorAudit::TakeKnownPlaces(const std::vector<OpenPlace>& open, AuditFacts
     const bool is_purged = config_.purged.Matches(topic.name).value_or(false);
     for (const LateStart& start : FindStartsInDoubt(topic)) {
       const auto partition = parts_.partitions.find({topic.name, start.partition});
-      CopyNote& note = topic.notes.at(start.partition);
+      ExpectedCopy& note = topic.notes.at(start.partition);
       if (partition != parts_.partitions.end() && HasPosition(*partition->second))
         note.first_place = partition->second->offsets.Translate(start.first);
       // The mirror itself moves such a start into the bounds.

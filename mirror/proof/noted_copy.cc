@@ -31,10 +31,10 @@ constexpr std::chrono::milliseconds kGatherAgainAfter{250};
 constexpr std::chrono::seconds kNextCheckpointsWithin{6};  // a mirror stores them every 5 seconds
 constexpr size_t kLastBatchesEarlyMax = 32;                // for more, waiting for the checkpoints costs less
 
-// One call of GatherNotedCopy.
-class NotedCopy {
+// One call of GatherCheckpointedCopy.
+class CheckpointedCopy {
  public:
-  NotedCopy(TaskGroup& owner, MirrorConfig config, NotedCopyOrder order)
+  CheckpointedCopy(TaskGroup& owner, MirrorConfig config, CheckpointedCopyOrder order)
       : tasks_(owner),
         config_(std::move(config)),
         order_(std::move(order)),
@@ -48,7 +48,7 @@ class NotedCopy {
     tasks_.CloseOnCancel(source_admin_);
     tasks_.CloseOnCancel(target_admin_);
   }
-  ~NotedCopy() { tasks_.Cancel(); }
+  ~CheckpointedCopy() { tasks_.Cancel(); }
 
   asio::awaitable<absl::StatusOr<AuditFacts>> Gather() {
     absl::Status has_source, has_target;
@@ -105,7 +105,7 @@ class NotedCopy {
     bool is_foreign = false;  // the last batch is not the mirror's
 
     TopicPartition name() const { return {topic->copy_name, index}; }
-    CopyNote& note() const { return topic->notes.at(index); }
+    ExpectedCopy& note() const { return topic->notes.at(index); }
     bool is_longer() const { return copy.end > note().sent_to; }
     bool is_settled() const {
       return is_foreign || note().sent_to > copy.end || (!is_longer() && note().position().source >= source.end);
@@ -210,7 +210,7 @@ class NotedCopy {
     };
     for (auto each = checkpoints_.lower_bound({topic.copy_name, 0});
          each != checkpoints_.end() && each->first.topic == topic.copy_name; ++each) {
-      topic.notes[each->first.partition] = CopyNoteOf(each->second, topic.name, config_);
+      topic.notes[each->first.partition] = ExpectedCopyOf(each->second, topic.name, config_);
       take_id(each->second.source_topic_id, source_.metadata(), topic.name, topic.source_id);
       take_id(each->second.target_topic_id, target_.metadata(), topic.copy_name, topic.copy_id);
     }
@@ -230,7 +230,7 @@ class NotedCopy {
       FillAskedSettings(limits_[topic.name], chosen, topic);
       if (!topic.notes.empty() || !topic.copy.ok() || !order_.same_offsets) continue;
       for (const auto& [index, ends] : topic.copy->partitions) {
-        std::optional<CopyNote> note = ends.ok() ? order_.same_offsets(topic, index, *ends) : std::nullopt;
+        std::optional<ExpectedCopy> note = ends.ok() ? order_.same_offsets(topic, index, *ends) : std::nullopt;
         if (!note) continue;
         topic.notes[index] = *std::move(note);
         same_offsets.insert(topic.name);
@@ -285,11 +285,11 @@ class NotedCopy {
     const auto found = checkpoints_.find(partition.name());
     if (found == checkpoints_.end()) return false;
     const OffsetPair next = found->second.next;
-    CopyNote& note = partition.note();
+    ExpectedCopy& note = partition.note();
     note.sent_to = std::max(note.sent_to, next.target);
     if (next.target > partition.copy.end || next.target < note.sent_to || next.source <= note.position().source)
       return false;
-    note = CopyNoteOf(found->second, partition.topic->name, config_);
+    note = ExpectedCopyOf(found->second, partition.topic->name, config_);
     return true;
   }
 
@@ -341,7 +341,7 @@ class NotedCopy {
 
   // If the mirror has written as many records after its checkpoint as the source has offsets, it has copied all.
   static bool CountToEnd(const Unsettled& partition) {
-    CopyNote& note = partition.note();
+    ExpectedCopy& note = partition.note();
     const int64_t copied = partition.copy.end - note.position().copy;
     if (partition.is_longer() || copied <= 0 || copied != partition.source.end - note.position().source) return false;
     note.pairs.insert(note.pairs.begin(), CopyPair{partition.source.end, partition.copy.end});
@@ -350,7 +350,7 @@ class NotedCopy {
 
   TaskGroup tasks_;
   MirrorConfig config_;
-  const NotedCopyOrder order_;
+  const CheckpointedCopyOrder order_;
   ClusterClient source_, target_;
   Admin source_admin_, target_admin_;
   InterruptibleSleep pause_;
@@ -364,9 +364,9 @@ class NotedCopy {
 
 }  // namespace
 
-asio::awaitable<absl::StatusOr<AuditFacts>> GatherNotedCopy(TaskGroup& owner, MirrorConfig config,
-                                                            NotedCopyOrder order) {
-  NotedCopy copy(owner, std::move(config), std::move(order));
+asio::awaitable<absl::StatusOr<AuditFacts>> GatherCheckpointedCopy(TaskGroup& owner, MirrorConfig config,
+                                                                   CheckpointedCopyOrder order) {
+  CheckpointedCopy copy(owner, std::move(config), std::move(order));
   co_return co_await copy.Gather();
 }
 

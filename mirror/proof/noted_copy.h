@@ -14,12 +14,13 @@
 
 namespace slipstream {
 
-struct NotedCopyOrder {
+struct CheckpointedCopyOrder {
   Promise promise = Promise::kComplete;
   // Is called for each partition of a topic without a mirror's checkpoint, once the target has been asked. `copy`: its
   // ends there. A result says that the copy has the source's offsets, as a link's does, and so have its groups: see
-  // CopyNote::SameOffsets. nullopt, or no function: the partition stays without a note.
-  std::function<std::optional<CopyNote>(const TopicOrder& topic, int32_t partition, const LogEnds& copy)> same_offsets;
+  // ExpectedCopy::SameOffsets. nullopt, or no function: the partition stays without a note.
+  std::function<std::optional<ExpectedCopy>(const TopicOrder& topic, int32_t partition, const LogEnds& copy)>
+      same_offsets;
   std::chrono::milliseconds patience = std::chrono::seconds(15);  // with an error that may pass
 };
 
@@ -30,7 +31,7 @@ struct NotedCopyOrder {
 // It reads records only where the checkpoints leave the start of a copy or the place of a group open, which kRunning
 // accepts, and the last batch of a copy that is longer than its checkpoint. Unless the promise is kRunning, it waits up
 // to 6 seconds for the next checkpoints of a mirror that has not ended.
-asio::awaitable<absl::StatusOr<AuditFacts>> GatherNotedCopy(TaskGroup& owner, MirrorConfig config,
-                                                            NotedCopyOrder order);
+asio::awaitable<absl::StatusOr<AuditFacts>> GatherCheckpointedCopy(TaskGroup& owner, MirrorConfig config,
+                                                                   CheckpointedCopyOrder order);
 
 }  // namespace slipstream

@@ -53,7 +53,7 @@ asio::awaitable<absl::StatusOr<std::optional<SoughtRecord>>> SeekRecord(Partitio
 
 asio::awaitable<absl::Status> SearchStart(PartitionReader& source, PartitionReader& target, TopicFacts& topic,
                                           LateStart start) {
-  CopyNote& note = topic.notes.at(start.partition);
+  ExpectedCopy& note = topic.notes.at(start.partition);
   const Offset copy_start = topic.copy->partitions.at(start.partition)->start;
   const TopicPartition from{topic.name, start.partition}, to{topic.copy_name, start.partition};
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<SoughtRecord> first,
@@ -76,13 +76,13 @@ asio::awaitable<absl::Status> SearchStart(PartitionReader& source, PartitionRead
 asio::awaitable<absl::StatusOr<CopyBounds>> SearchPlace(PartitionReader& source, PartitionReader& target,
                                                         OpenPlace open, Offset at_copy) {
   const TopicPartition to = open.offset->partition, from{open.topic->name, to.partition};
-  const CopyNote& note = open.topic->notes.at(to.partition);
+  const ExpectedCopy& note = open.topic->notes.at(to.partition);
   MirrorCheckpoint pairs;
   pairs.next = {note.position().source, note.position().copy};
   pairs.older.reserve(note.pairs.size());
   for (size_t i = 1; i < note.pairs.size(); ++i) pairs.older.push_back({note.pairs[i].source, note.pairs[i].copy});
   const Offset offset = std::min(open.source, pairs.next.source);
-  const NotedPlace noted = TranslateByCheckpoint(pairs, offset);
+  const TranslatedPlace noted = TranslateByCheckpoint(pairs, offset);
   CopyBounds bounds = open.offset->place;
   if (at_copy > noted.highest) co_return bounds;  // at the copy's log start
   const PlaceSearch search{source, target, from, to, kProofCountedOffsets};
@@ -97,14 +97,14 @@ asio::awaitable<absl::StatusOr<CopyBounds>> SearchPlace(PartitionReader& source,
 }
 
 // Where a mirror has noted the end of a copy.
-struct NotedEnd {
+struct CheckpointedEnd {
   TopicPartition partition;
-  CopyNote* note;
+  ExpectedCopy* note;
   ProducerStamp producer;  // of the record at that end
   int64_t lacking = 0;     // of the producer's records, by the leader
 };
 
-void CountLacking(const std::vector<DescribedProducer>& producers, NotedEnd& end) {
+void CountLacking(const std::vector<DescribedProducer>& producers, CheckpointedEnd& end) {
   for (const DescribedProducer& producer : producers)
     if (producer.producer_id == end.producer.producer_id && producer.producer_epoch == end.producer.producer_epoch)
       end.lacking = int64_t{end.producer.base_sequence} - producer.last_sequence - 1;
@@ -147,7 +147,7 @@ asio::awaitable<void> SearchPlaces(asio::io_context& io, PartitionReader& source
 
 asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& target,
                                          const CheckpointsByPartition& checkpoints, AuditFacts& facts) {
-  std::map<TopicPartition, NotedEnd> ends;
+  std::map<TopicPartition, CheckpointedEnd> ends;
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   for (TopicFacts& topic : facts.topics) {
     for (auto& [index, note] : topic.notes) {
@@ -155,7 +155,7 @@ asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& t
       const auto stored = checkpoints.find(name);
       const std::optional<PartitionLeader> leader = target.admin().metadata().LeaderOf(name);
       if (!leader || stored == checkpoints.end() || stored->second.next.target != note.position().copy) continue;
-      ends.emplace(name, NotedEnd{name, &note, stored->second.producer});
+      ends.emplace(name, CheckpointedEnd{name, &note, stored->second.producer});
       by_leader[leader->leader].push_back(name);
     }
   }
@@ -171,18 +171,20 @@ asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& t
     co_return absl::OkStatus();
   };
   (co_await AskAtOnce(io, std::move(leaders), describe)).IgnoreError();
-  std::vector<const NotedEnd*> suspects;
+  std::vector<const CheckpointedEnd*> suspects;
   for (const auto& [name, end] : ends)
     if (end.lacking > 0) suspects.push_back(&end);
   // A leader that has rebuilt its producers from a compacted log may know an older sequence.
-  const auto confirm = [&](const NotedEnd* end) -> asio::awaitable<absl::Status> {
+  const auto confirm = [&](const CheckpointedEnd* end) -> asio::awaitable<absl::Status> {
     const Offset noted = end->note->position().copy;
     SLIP_CO_ASSIGN_OR_RETURN(const auto next, co_await ReadNextProducer(target.reader(), end->partition, noted));
     if (next && next->producer_id != end->producer.producer_id) end->note->replaced = end->lacking;
     co_return absl::OkStatus();
   };
-  std::vector<std::vector<const NotedEnd*>> turns = DivideAmongRequests(std::move(suspects), kProofSearchesAtOnce);
-  for (std::vector<const NotedEnd*>& some : turns) (co_await AskAtOnce(io, std::move(some), confirm)).IgnoreError();
+  std::vector<std::vector<const CheckpointedEnd*>> turns =
+      DivideAmongRequests(std::move(suspects), kProofSearchesAtOnce);
+  for (std::vector<const CheckpointedEnd*>& some : turns)
+    (co_await AskAtOnce(io, std::move(some), confirm)).IgnoreError();
 }
 
 }  // namespace slipstream

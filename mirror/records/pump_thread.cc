@@ -114,11 +114,11 @@ void PumpThread::Forget(const MirroredPartition& partition) {
   twins_.erase(partition.source);
 }
 
-void PumpThread::OnEpochNoted(const MirroredPartition& partition) {
+void PumpThread::OnEpochStored(const MirroredPartition& partition) {
   Park();
   Twin& twin = twins_.at(partition.source);
   twin.noted_epoch = owner_.NotedEpoch(partition);
-  pump_.OnEpochNoted(twin);
+  pump_.OnEpochStored(twin);
 }
 
 void PumpThread::UseLeaders() {
@@ -201,7 +201,7 @@ bool PumpThread::MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) {
   if (epoch <= twin.noted_epoch) return true;
   Tell(twin, [this, epoch](MirroredPartition& original) {
     if (!owner_.MaySendEpoch(original, epoch)) return;
-    OnEpochNoted(original);
+    OnEpochStored(original);
     wants_leaders_ = true;
   });
   return false;

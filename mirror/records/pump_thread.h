@@ -35,7 +35,7 @@ class PumpThread final : private RecordPump::Owner {
   void StopFetching(const MirroredPartition& partition);
   void Detach(MirroredPartition& partition);
   void Forget(const MirroredPartition& partition);
-  void OnEpochNoted(const MirroredPartition& partition);
+  void OnEpochStored(const MirroredPartition& partition);
   void UseLeaders();
   asio::awaitable<void> Drain();
   asio::awaitable<void> Drain(std::vector<TopicPartition> partitions);

@@ -29,7 +29,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
     // Both detach the partition.
     virtual void LookForPosition(MirroredPartition& partition, LostPosition lost) = 0;
     virtual void StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) = 0;
-    // Returns false if records of this leader epoch must not be sent before OnEpochNoted.
+    // Returns false if records of this leader epoch must not be sent before OnEpochStored.
     virtual bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) = 0;
     virtual void OnHole(MirroredPartition& partition) = 0;
     virtual void OnMetadataNeeded() = 0;
@@ -57,7 +57,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   // Ends fetching and sending. Batches in flight may still reach the target.
   void Detach(MirroredPartition& partition);
   void Forget(const MirroredPartition& partition) { flows_.erase(partition.source); }  // REQUIRES: detached
-  void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_checkpoint = false; }
+  void OnEpochStored(const MirroredPartition& partition) { flows_.at(partition.source).awaits_checkpoint = false; }
   // Reads from the present leaders, and writes to them.
   void UseLeaders();
   // Lowers MirrorLimits::memory_bytes. Records beyond the new limit stay until the target has confirmed them.

@@ -98,9 +98,9 @@ void RecordPumps::Forget(const MirroredPartition& partition) {
   placed_.erase(partition.source);
 }
 
-void RecordPumps::OnEpochNoted(const MirroredPartition& partition) {
-  if (PumpThread* const other = ThreadOf(partition)) return other->OnEpochNoted(partition);
-  first_.OnEpochNoted(partition);
+void RecordPumps::OnEpochStored(const MirroredPartition& partition) {
+  if (PumpThread* const other = ThreadOf(partition)) return other->OnEpochStored(partition);
+  first_.OnEpochStored(partition);
 }
 
 void RecordPumps::UseLeaders() {

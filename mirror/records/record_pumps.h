@@ -28,7 +28,7 @@ class RecordPumps {
   void StopFetching(MirroredPartition& partition);
   void Detach(MirroredPartition& partition);
   void Forget(const MirroredPartition& partition);
-  void OnEpochNoted(const MirroredPartition& partition);
+  void OnEpochStored(const MirroredPartition& partition);
   void UseLeaders();
   void SetRate(int64_t bytes_per_second) { clusters_.rate->SetRate(bytes_per_second); }
   // Brings all partitions up to date, until the caller's handler returns.

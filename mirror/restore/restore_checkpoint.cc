@@ -67,10 +67,10 @@ RecordSet ParseNotedRecords(const nlohmann::json& json, Offset& last) {
 
 // Returns the earlier writes and the chosen records as JSON, in gzip and base64: a broker takes 4,096 bytes of a
 // checkpoint. Distances compress better than offsets.
-std::string PackNotedWrites(const AppendCheckpoint& checkpoint) {
+std::string PackFinishedWrites(const AppendCheckpoint& checkpoint) {
   nlohmann::json earlier = nlohmann::json::array();
   Offset source{0}, target{0};
-  for (const NotedWrite& write : checkpoint.earlier) {
+  for (const FinishedWrite& write : checkpoint.earlier) {
     const int64_t length = write.at_target.to - write.at_target.from;
     earlier.push_back(
         nlohmann::json::array({write.life, PrintNotedRecords(write.records, source), write.at_target.from - target,
@@ -84,7 +84,7 @@ std::string PackNotedWrites(const AppendCheckpoint& checkpoint) {
 }
 
 // Throws as nlohmann::json does.
-void UnpackNotedWrites(const std::string& base64, AppendCheckpoint& checkpoint) {
+void UnpackFinishedWrites(const std::string& base64, AppendCheckpoint& checkpoint) {
   std::string packed, text;  // an empty text is no JSON
   if (absl::Base64Unescape(base64, &packed)) {
     const auto plain = Decompress(Compression::kGzip, AsBytes(packed), kUnpackedCheckpointBytesMax);
@@ -110,7 +110,7 @@ nlohmann::json PrintAppendCheckpoint(const AppendCheckpoint& checkpoint) {
           {"records", {records.count, records.bytes, records.age_ms, records.lead_ms}},
           {"batches", {checkpoint.first_batch.value, checkpoint.counted_to.value}},
           {"start", checkpoint.log_start.value},
-          {"writes", PackNotedWrites(checkpoint)}};
+          {"writes", PackFinishedWrites(checkpoint)}};
 }
 
 // Throws as nlohmann::json does.
@@ -123,14 +123,14 @@ AppendCheckpoint ParseAppendCheckpoint(const nlohmann::json& json) {
   checkpoint.first_batch = NotedOffset(json.at("batches").at(0));
   checkpoint.counted_to = NotedOffset(json.at("batches").at(1));
   checkpoint.log_start = NotedOffset(json.at("start"));
-  UnpackNotedWrites(json.at("writes").get<std::string>(), checkpoint);
+  UnpackFinishedWrites(json.at("writes").get<std::string>(), checkpoint);
   return checkpoint;
 }
 
 }  // namespace
 
-std::vector<NotedWrite> RestoreCheckpoint::AllAppends() const {
-  std::vector<NotedWrite> all = append->earlier;
+std::vector<FinishedWrite> RestoreCheckpoint::AllAppends() const {
+  std::vector<FinishedWrite> all = append->earlier;
   if (append->chosen.empty()) return all;
   const Offset begin = append->first_batch < Offset{0} ? append->counted_to : append->first_batch;
   const int64_t count = next.target.value;

@@ -27,13 +27,13 @@ enum class RestoreStep : uint8_t {
 };
 
 // What one restore or append has written into a partition.
-struct NotedWrite {
+struct FinishedWrite {
   std::string life;   // of the source's topic. A topic that is created again begins another life
   RecordSet records;  // at the source; never empty
   OffsetRange at_target;
   int64_t count = 0;
   bool has_unknown_hole = false;  // it has passed lost records, which `records` includes
-  bool operator==(const NotedWrite&) const = default;
+  bool operator==(const FinishedWrite&) const = default;
 };
 
 // The records that an append is to write into a partition.
@@ -47,11 +47,11 @@ struct AppendCheckpoint {
   std::string life;
   std::string since;  // the restore point at whose log start offsets the records begin
   AppendedRecords records;
-  Offset first_batch;               // at the target; -1: none is written yet
-  Offset counted_to;                // after its last batch there, or where the log ended before its first one
-  std::vector<NotedWrite> earlier;  // what finished appends have written there
-  RecordSet chosen;                 // the part of its range that it writes
-  Offset log_start;                 // of the target, at its start
+  Offset first_batch;                  // at the target; -1: none is written yet
+  Offset counted_to;                   // after its last batch there, or where the log ended before its first one
+  std::vector<FinishedWrite> earlier;  // what finished appends have written there
+  RecordSet chosen;                    // the part of its range that it writes
+  Offset log_start;                    // of the target, at its start
 };
 
 struct RestoreCheckpoint {
@@ -83,7 +83,7 @@ struct RestoreCheckpoint {
   bool is_handed_over() const { return step == RestoreStep::kConfigured && !is_short; }  // clients may use it
   bool LacksGroup(const std::string& group) const;
   // Returns this append and the earlier ones. REQUIRES: it is an append.
-  std::vector<NotedWrite> AllAppends() const;
+  std::vector<FinishedWrite> AllAppends() const;
 };
 
 uint32_t HashOfWords(absl::string_view text);  // the same in every process

@@ -26,9 +26,9 @@ TopicFacts ExpectRestoredTopic(const std::string& name, const RestoredTopic& res
   return topic;
 }
 
-CopyNote CopyNoteOfRestored(const RestoredPartition& partition) {
+ExpectedCopy ExpectedCopyOfRestored(const RestoredPartition& partition) {
   const RestoreCheckpoint& checkpoint = partition.checkpoint;
-  CopyNote copy;
+  ExpectedCopy copy;
   copy.pairs = {{checkpoint.next.source, checkpoint.next.target}, {partition.start, checkpoint.first}};
   // A restore that is still writing has sent more than its last checkpoint says.
   copy.sent_to =
@@ -51,7 +51,7 @@ AuditedOffset ExpectRestoredOffset(const RestoredPartition& partition, Offset co
   if (offset.is_copied && partition.checkpoint.places)
     offset.place.lowest = offset.place.highest = partition.PlaceOf(committed);
   else
-    offset.place = CopyNoteOfRestored(partition).PlaceOf(committed);
+    offset.place = ExpectedCopyOfRestored(partition).PlaceOf(committed);
   return offset;
 }
 
@@ -74,7 +74,7 @@ AuditFacts ExpectRestored(const RestoreOrder& order, const RestoredPartitions& p
     topic.source->partitions[name.partition] = LogEnds{partition.start, end};
     if (partition.is_begun()) {
       topic.copy_id = checkpoint.target_topic_id;
-      CopyNote& copy = topic.notes[name.partition] = CopyNoteOfRestored(partition);
+      ExpectedCopy& copy = topic.notes[name.partition] = ExpectedCopyOfRestored(partition);
       if (was_finished) copy.sent_to = Offset{std::numeric_limits<int64_t>::max()};
     }
     for (const RestoredCommit& commit : partition.commits) {

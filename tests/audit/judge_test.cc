@@ -54,7 +54,7 @@ struct Parts {
   AuditFacts& all;
   TopicFacts& topic = all.topics[0];
   LogEnds &source = *topic.source->partitions[0], &copy = *topic.copy->partitions[0];
-  CopyNote& note = topic.notes[0];
+  ExpectedCopy& note = topic.notes[0];
   GroupFacts& group = all.groups[0];
   AuditedOffset& offset = group.offsets->front();
 };
@@ -239,11 +239,11 @@ TEST(Judge, EachChangeHasOneCauseAndBreaksItsPromises) {
   }
 }
 
-TEST(CopyNote, BoundsHoldThePlaceOfEachRecord) {
+TEST(ExpectedCopy, BoundsHoldThePlaceOfEachRecord) {
   std::mt19937 random(1);
   for (int round = 0; round < 200; ++round) {
     std::vector<Offset> places = {Offset{0}};  // by the source's offset
-    CopyNote note{.pairs = {{Offset{0}, Offset{0}}}};
+    ExpectedCopy note{.pairs = {{Offset{0}, Offset{0}}}};
     for (int64_t source = 1; source <= 60; ++source) {
       places.push_back(places.back() + (random() % 3 == 0 ? 0 : 1));
       if (source == 60 || random() % 10 == 0) note.pairs.insert(note.pairs.begin(), {Offset{source}, places.back()});

@@ -30,7 +30,7 @@ struct AppendRequest {
   // Returns true if the ids tell whether this is the target's topic or an earlier life of it.
   bool HasIdsOfTarget(const TopicAtRestorePoint& then) const;
   bool IsSameTopic(const TopicAtRestorePoint* then) const;
-  std::string LifeOf(const TopicAtRestorePoint& then) const;  // as in NotedWrite
+  std::string LifeOf(const TopicAtRestorePoint& then) const;  // as in FinishedWrite
 
   const RestorePointSummary& SummaryOf(size_t restore_point) const {
     return backup.history.restore_points[restore_point];

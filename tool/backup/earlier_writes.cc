@@ -29,7 +29,7 @@ class EarlierWritesReader {
   absl::Status ReadEarlierAppends() {
     for (const auto& [to, checkpoint] : request_.target.appends()) {
       if (!IsChosen(to)) continue;
-      for (NotedWrite& write : checkpoint.AllAppends()) writes_.all.push_back({to.partition, std::move(write)});
+      for (FinishedWrite& write : checkpoint.AllAppends()) writes_.all.push_back({to.partition, std::move(write)});
       if (checkpoint.step == RestoreStep::kWriting || (writes_.noted == nullptr && IsOfThisCommand(checkpoint)))
         writes_.noted = &checkpoint;
     }
@@ -76,7 +76,7 @@ class EarlierWritesReader {
   }
 
   // An append that has stopped before its first batch leaves an empty partition, which a restore accepts.
-  absl::Status CheckNotRestoredSince(int32_t partition, const NotedWrite& restored) const {
+  absl::Status CheckNotRestoredSince(int32_t partition, const FinishedWrite& restored) const {
     const auto found = writes_.own_checkpoints.find({name_, partition});
     if (found == writes_.own_checkpoints.end()) return absl::OkStatus();
     const AppendCheckpoint& append = *found->second.append;
@@ -108,11 +108,11 @@ absl::StatusOr<std::optional<EarlierWrite>> FindRestoredRecords(const AppendRequ
   SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, request.restore_points.At(request.topic, restore_point));
   if (then == nullptr || !then->marks.contains(partition)) return std::nullopt;
   const PartitionMark& mark = then->marks.at(partition);
-  NotedWrite restored{.life = request.LifeOf(*then),
-                      .records = RecordSet(checkpoint.range.value_or(OffsetRange{mark.start, mark.end})),
-                      .at_target = {checkpoint.first, checkpoint.next.target},
-                      .count = checkpoint.next.target - checkpoint.first,
-                      .has_unknown_hole = checkpoint.has_hole};
+  FinishedWrite restored{.life = request.LifeOf(*then),
+                         .records = RecordSet(checkpoint.range.value_or(OffsetRange{mark.start, mark.end})),
+                         .at_target = {checkpoint.first, checkpoint.next.target},
+                         .count = checkpoint.next.target - checkpoint.first,
+                         .has_unknown_hole = checkpoint.has_hole};
   if (restored.records.empty()) return std::nullopt;
   return EarlierWrite{partition, std::move(restored), restore_point};
 }

@@ -13,7 +13,7 @@ namespace slipstream {
 
 struct EarlierWrite {
   int32_t partition = 0;
-  NotedWrite noted;
+  FinishedWrite noted;
   // The restore point of a restore. Its checkpoint does not name the open transactions,
   // so `noted` includes their records.
   std::optional<size_t> restored_at = std::nullopt;

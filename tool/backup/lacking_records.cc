@@ -23,7 +23,7 @@ absl::StatusOr<RecordSurveys> SurveyAtRestorePoint(const AppendRequest& request,
 }
 
 // Returns true if each of its offsets was a record, and no other record lies between the copies.
-bool IsCopiedOneToOne(const NotedWrite& write) {
+bool IsCopiedOneToOne(const FinishedWrite& write) {
   return write.records == RecordSet(write.records.bounds()) && write.records.CountOffsets() == write.count &&
          write.at_target.to - write.at_target.from == write.count;
 }
@@ -104,7 +104,7 @@ absl::StatusOr<std::vector<LackingRecords::Present>> LackingRecords::FindPresent
   return all;
 }
 
-absl::Status LackingRecords::TakeOutDeleted(const NotedWrite& write, Present& present) {
+absl::Status LackingRecords::TakeOutDeleted(const FinishedWrite& write, Present& present) {
   const RecordSet copies(write.at_target);
   const RecordSet deleted = copies.Within({Offset{0}, request_.in_use.partitions.at(present.partition).start});
   if (deleted.empty()) return absl::OkStatus();

@@ -46,7 +46,7 @@ class LackingRecords {
   };
 
   absl::StatusOr<std::vector<Present>> FindPresent(const std::string& life, size_t restore_point);
-  absl::Status TakeOutDeleted(const NotedWrite& write, Present& present);
+  absl::Status TakeOutDeleted(const FinishedWrite& write, Present& present);
   absl::StatusOr<RecordSets> FindOwnLifeInBackup() const;
   absl::Status DropUncommitted(size_t restore_point, RecordSets& lacking);
   void TakeOutUnsure(const Present& present, size_t restore_point, const std::string& life, RecordSet& lacking);

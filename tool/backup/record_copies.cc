@@ -29,7 +29,7 @@ using RecordsByLife = std::map<std::string, RecordSet>;  // of one partition
 struct CopyingWrite {
   std::string into;  // the life that has the copies
   int32_t partition = 0;
-  NotedWrite noted;
+  FinishedWrite noted;
   bool is_whole = false;  // it has copied each committed record of `noted` that this backup has
   RecordSet copied = {};  // the originals that it has surely copied
 
@@ -104,7 +104,7 @@ class CopyTracer {
     SLIP_RETURN_IF_ERROR(ReadLives());
     for (const auto& [number, log] : request_.in_use.partitions)
       for (const auto& [life, records] : FindAllPlaces(own_life_, number, RecordsFrom(log.start)))
-        if (!records.empty()) present.push_back({number, NotedWrite{.life = life, .records = records}});
+        if (!records.empty()) present.push_back({number, FinishedWrite{.life = life, .records = records}});
     return present;
   }
 
@@ -140,7 +140,7 @@ class CopyTracer {
   void AddAppends(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {
     // Another backup may have had other gaps.
     const bool is_of_this_backup = request_.backup.FindPoint(checkpoint.point) != nullptr;
-    const std::vector<NotedWrite> all = checkpoint.AllAppends();
+    const std::vector<FinishedWrite> all = checkpoint.AllAppends();
     for (size_t index = 0; index < all.size(); ++index) {
       const bool has_ended = index < checkpoint.append->earlier.size() || checkpoint.step != RestoreStep::kWriting;
       Add({into, partition, all[index], is_of_this_backup && has_ended && !all[index].has_unknown_hole});
@@ -151,11 +151,11 @@ class CopyTracer {
   void AddIfUnknownRestore(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {
     if (checkpoint.first <= Offset{0} || request_.backup.FindPoint(checkpoint.point) != nullptr) return;
     Add({into, partition,
-         NotedWrite{.life = into,
-                    .records = RecordSet(OffsetRange{Offset{0}, checkpoint.first}),
-                    .at_target = {checkpoint.first, checkpoint.next.target},
-                    .count = checkpoint.next.target - checkpoint.first,
-                    .has_unknown_hole = true}});
+         FinishedWrite{.life = into,
+                       .records = RecordSet(OffsetRange{Offset{0}, checkpoint.first}),
+                       .at_target = {checkpoint.first, checkpoint.next.target},
+                       .count = checkpoint.next.target - checkpoint.first,
+                       .has_unknown_hole = true}});
   }
 
   absl::Status AddStoredWrites(const std::string& into, int32_t partition, const RestoreCheckpoint& checkpoint) {

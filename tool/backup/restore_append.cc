@@ -296,7 +296,7 @@ class ClusterAppendRun {
     const auto mark = choice.marks_since.find(to.partition);
     RecordSet offsets(
         OffsetRange{mark == choice.marks_since.end() ? log.start : std::max(log.start, mark->second.end), log.end});
-    for (const NotedWrite& write : choice.checkpoints.at(to).append->earlier)
+    for (const FinishedWrite& write : choice.checkpoints.at(to).append->earlier)
       offsets = offsets.Without(RecordSet(write.at_target));
     const auto restore = target_.checkpoints().find(to);
     if (restore == target_.checkpoints().end() || backup_.FindPoint(restore->second.point) == nullptr) return offsets;

@@ -104,8 +104,8 @@ asio::awaitable<AuditReport> FollowAudit::AuditAtEnd() {
   co_return Judge(facts);
 }
 
-CopyNote FollowAudit::NoteOf(const TopicPartition& partition, const PartitionSnapshot* snapshot,
-                             LogEnds on_disk) const {
+ExpectedCopy FollowAudit::ExpectedCopyFor(const TopicPartition& partition, const PartitionSnapshot* snapshot,
+                                          LogEnds on_disk) const {
   Offset confirmed = snapshot == nullptr ? on_disk.end : snapshot->log_end_offset;
   // A replica has records above the high watermark.
   if (snapshot != nullptr && config_.fetcher.replica_id >= BrokerId{0})
@@ -122,7 +122,7 @@ CopyNote FollowAudit::NoteOf(const TopicPartition& partition, const PartitionSna
     excuse = "client.rack";
   }
   // Only this process can write to the log dir, so all records there are its own.
-  CopyNote note = CopyNote::SameOffsets(begin, confirmed, std::max(confirmed, on_disk.end));
+  ExpectedCopy note = ExpectedCopy::SameOffsets(begin, confirmed, std::max(confirmed, on_disk.end));
   note.start_excuse = std::move(excuse);
   if (config_.fetcher.gap_policy != GapPolicy::kStop) note.gap_excuse = "--on-gap continue";
   return note;
@@ -151,7 +151,7 @@ void FollowAudit::AddPartition(const TopicPartition& partition, const PartitionS
     const bool is_tiered = config_.fetcher.remote_storage != nullptr;
     ends.start = is_tiered ? snapshot->log_start_offset : std::max(ends.start, snapshot->log_start_offset);
   }
-  CopyNote note = NoteOf(partition, snapshot, ends);
+  ExpectedCopy note = ExpectedCopyFor(partition, snapshot, ends);
   if (note.sent_to == Offset{0}) return;  // it has not begun
   const Offset confirmed = note.position().copy;
   const auto cleaned = compacted_to_.find(partition);

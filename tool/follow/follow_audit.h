@@ -46,7 +46,8 @@ class FollowAudit {
   asio::awaitable<AuditReport> Audit(Promise promise);
   void AddPartition(const TopicPartition& partition, const PartitionSnapshot* snapshot, Promise promise,
                     TopicFacts& topic, std::vector<Hole>& holes);
-  CopyNote NoteOf(const TopicPartition& partition, const PartitionSnapshot* snapshot, LogEnds on_disk) const;
+  ExpectedCopy ExpectedCopyFor(const TopicPartition& partition, const PartitionSnapshot* snapshot,
+                               LogEnds on_disk) const;
   // Returns the holes in which the source has records.
   asio::awaitable<std::vector<Hole>> FindLostAmong(std::vector<Hole> holes, AuditedCluster& source);
 

@@ -42,7 +42,7 @@ void AddEmptiedPartition(const OlderRecords& older, TopicFacts& topic) {
   const Offset end = older.from + older.count;
   topic.source->partitions[index] = LogEnds{older.from, end};
   topic.copy->partitions[index] = LogEnds{end, end};
-  topic.notes[index] = CopyNote::SameOffsets(older.from, end, end);
+  topic.notes[index] = ExpectedCopy::SameOffsets(older.from, end, end);
   topic.copy_bytes[index] = 0;
   if (!topic.asked.ok()) return;
   const auto now = (std::chrono::system_clock::now() + kClockOfBAheadMax).time_since_epoch();

@@ -38,7 +38,7 @@ TEST(CopiedOffsets, KeepsThousandsOfTransactionsInTenKilobytes) {
   EXPECT_LE(sizeof(map) + map.allocated_bytes(), 10'000);
   EXPECT_EQ(map.Translate(Offset{3 * 994'000}), Offset{2 * 994'000});
   for (const int64_t behind : {10'000, 100'000, 900'000}) {
-    const std::optional<NotedPlace> around = map.FindPairsAround(Offset{3 * (1'000'000 - behind)});
+    const std::optional<TranslatedPlace> around = map.FindPairsAround(Offset{3 * (1'000'000 - behind)});
     ASSERT_TRUE(around);
     EXPECT_LE(around->after.source - around->before->source, behind) << "a third of the group's lag";
   }
@@ -61,7 +61,7 @@ TEST(CopiedOffsets, GivesTheExactPlaceOrTrueBounds) {
       EXPECT_LE(map.allocated_bytes(), bytes);
       for (int64_t source = 0; source < std::ssize(places); source += 7) {
         const std::optional<Offset> exact = map.Translate(Offset{source});
-        const std::optional<NotedPlace> around = map.FindPairsAround(Offset{source});
+        const std::optional<TranslatedPlace> around = map.FindPairsAround(Offset{source});
         ASSERT_NE(exact.has_value(), around.has_value());
         const auto place_of = [&](Offset offset) { return places[static_cast<size_t>(offset.value)]; };
         const Offset place = place_of(Offset{source});

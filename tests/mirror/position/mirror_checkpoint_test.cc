@@ -90,7 +90,7 @@ TEST(MirrorCheckpoint, TranslatesBetweenPairs) {
   checkpoint.Advance({Offset{1'000}, Offset{1'000}}, LeaderEpoch{4});
   checkpoint.Advance({Offset{3'000}, Offset{2'500}}, LeaderEpoch{4});  // 500 offsets were markers, or compacted
   const auto bounds = [&](int64_t source) {
-    const NotedPlace place = TranslateByCheckpoint(checkpoint, Offset{source});
+    const TranslatedPlace place = TranslateByCheckpoint(checkpoint, Offset{source});
     return std::pair(place.lowest.value, place.highest.value);
   };
   EXPECT_EQ(bounds(400), std::pair(int64_t{400}, int64_t{400}));
@@ -98,7 +98,7 @@ TEST(MirrorCheckpoint, TranslatesBetweenPairs) {
   EXPECT_EQ(bounds(2'900), std::pair(int64_t{2'400}, int64_t{2'500}));
   EXPECT_EQ(bounds(3'000), std::pair(int64_t{2'500}, int64_t{2'500}));
   MirrorCheckpoint young = CheckpointAt(50, 0);
-  const NotedPlace unknown = TranslateByCheckpoint(young, Offset{49});  // copied before the oldest pair
+  const TranslatedPlace unknown = TranslateByCheckpoint(young, Offset{49});  // copied before the oldest pair
   EXPECT_EQ(unknown.before, std::nullopt);
   EXPECT_EQ(unknown.lowest, Offset{0});
   EXPECT_EQ(unknown.highest, unknown.after.target);

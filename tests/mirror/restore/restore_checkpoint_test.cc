@@ -17,7 +17,7 @@ TEST(RestoreCheckpoint, OnlyACheckpointWithoutRangeHasTheFirstFormat) {
   checkpoint.next.target = Offset{5};
   const RecordSet transaction(OffsetRange{Offset{4}, Offset{6}}, 7);
   const RecordSet chosen = RecordSet(*checkpoint.range).Without(transaction);
-  const NotedWrite earlier{"other", transaction, {Offset{0}, Offset{2}}, 2, true};
+  const FinishedWrite earlier{"other", transaction, {Offset{0}, Offset{2}}, 2, true};
   checkpoint.append =
       AppendCheckpoint{"life", "point", {5, 500, 70, 1}, Offset{40}, Offset{55}, {earlier}, chosen, Offset{1}};
   const std::string text = PrintRestoreCheckpoint(checkpoint, SIZE_MAX);
@@ -25,7 +25,7 @@ TEST(RestoreCheckpoint, OnlyACheckpointWithoutRangeHasTheFirstFormat) {
   const std::optional<RestoreCheckpoint> parsed = ParseRestoreCheckpoint(text);
   ASSERT_TRUE(parsed && parsed->append);
   EXPECT_EQ(PrintRestoreCheckpoint(*parsed, SIZE_MAX), text);
-  EXPECT_EQ(parsed->AllAppends(), (std::vector<NotedWrite>{earlier, {"life", chosen, {Offset{40}, Offset{55}}, 5}}));
+  EXPECT_EQ(parsed->AllAppends(), (std::vector<FinishedWrite>{earlier, {"life", chosen, {Offset{40}, Offset{55}}, 5}}));
 }
 
 TEST(RestoreCheckpoint, NoRecordOfTwoWritesIsWantedAgain) {

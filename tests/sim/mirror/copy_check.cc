@@ -135,7 +135,7 @@ int64_t CopyCheck::CountMissing(Offset from, Offset to) const {
 
 // A new producer, or epoch, may begin before the end of the copy, and double records. That is right where the mirror
 // had to count offsets that the source has removed since the last checkpoint, and then not by more than these.
-void CopyCheck::OnNoted(const MirrorCheckpoint& checkpoint, bool is_late) {
+void CopyCheck::OnCheckpointStored(const MirrorCheckpoint& checkpoint, bool is_late) {
   // The next mirror may have read the checkpoints before a late one arrives.
   const Offset noted =
       std::exchange(noted_, is_late ? std::min(noted_, checkpoint.next.source) : checkpoint.next.source);

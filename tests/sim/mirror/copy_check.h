@@ -26,7 +26,8 @@ class CopyCheck {
   void OnRemoved(Offset offset);
   void OnRemovedBelow(Offset start);
   // The mirror has written down how far it is.
-  void OnNoted(const MirrorCheckpoint& checkpoint, bool is_late);  // is_late: it came over a closed connection
+  void OnCheckpointStored(const MirrorCheckpoint& checkpoint,
+                          bool is_late);  // is_late: it came over a closed connection
 
   // Somebody has deleted the checkpoint. A mirror that starts before the next one compares records.
   void OnCheckpointDeleted() { may_lack_position_ = true; }

@@ -99,7 +99,7 @@ ModelCluster::Events World::TargetEvents() {
                 trace_.Tell("group ", group, " at ", offset.offset.value, " of ", target_.NameOf(log).ToString(), " ",
                             offset.metadata, IsRequestLate(log) ? ", late" : "");
                 if (const std::optional<MirrorCheckpoint> checkpoint = ParseMirrorCheckpoint(offset.metadata))
-                  OnNoted(log, *checkpoint);
+                  OnCheckpointStored(log, *checkpoint);
                 if (group != kReaders) return;
                 CheckOf(log).OnGroupMoved(source_.offsets(kReaders)[log].offset, offset.offset,
                                           target_.logs()[static_cast<size_t>(log)].OffsetsBelow(offset.offset));
@@ -125,9 +125,9 @@ void World::OnAppended(int32_t log, ByteSpan batch, const ModelLog::Appended& ap
 }
 
 // Late requests may also arrive between the next mirror's search and its checkpoint.
-void World::OnNoted(int32_t log, const MirrorCheckpoint& checkpoint) {
+void World::OnCheckpointStored(int32_t log, const MirrorCheckpoint& checkpoint) {
   if (trace_.violation()) return;
-  CheckOf(log).OnNoted(checkpoint, IsRequestLate(log));
+  CheckOf(log).OnCheckpointStored(checkpoint, IsRequestLate(log));
   is_undecidable_ = trace_.violation() && ends_late_[log];
 }
 

@@ -95,7 +95,7 @@ class World {
   ModelCluster::Events TargetEvents();
   bool IsRequestLate(int32_t log) const;
   void OnAppended(int32_t log, ByteSpan batch, const ModelLog::Appended& appended);
-  void OnNoted(int32_t log, const MirrorCheckpoint& checkpoint);
+  void OnCheckpointStored(int32_t log, const MirrorCheckpoint& checkpoint);
   void OnNotice(Process& process, const FollowNotice& notice);
   bool SaysNoPlace(const FollowNotice& notice);
   void OnNoPlace(const std::vector<TopicPartition>& partitions);

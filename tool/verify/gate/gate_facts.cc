@@ -161,7 +161,7 @@ class GateGatherer {
 
   // The mirror's checkpoints come first. Topics without any may be a link's, and are then asked for once more.
   asio::awaitable<void> AskTwoClusters() {
-    NotedCopyOrder noted;
+    CheckpointedCopyOrder noted;
     noted.promise = promise();
     co_await AskByCheckpoints(noted);
     MirroredTopics unnoted;
@@ -177,8 +177,8 @@ class GateGatherer {
     proof.Complete(facts());
   }
 
-  asio::awaitable<void> AskByCheckpoints(const NotedCopyOrder& noted) {
-    absl::StatusOr<AuditFacts> gathered = co_await GatherNotedCopy(tasks_, config_, noted);
+  asio::awaitable<void> AskByCheckpoints(const CheckpointedCopyOrder& noted) {
+    absl::StatusOr<AuditFacts> gathered = co_await GatherCheckpointedCopy(tasks_, config_, noted);
     facts() = AuditFacts();
     if (gathered.ok())
       facts() = *std::move(gathered);

@@ -70,10 +70,10 @@ struct PairOfLogs {
 
   Offset common_end() const { return std::min(source.end, copied_to); }
   bool has_common_offsets() const { return common_end() > std::max(source.start, copy.start); }
-  CopyNote Note() const {
+  ExpectedCopy Note() const {
     const bool is_open = stable_end >= Offset{0} && stable_end < common_end();
     const Offset confirmed = is_open && !may_end_with_clients ? stable_end : common_end();
-    CopyNote note = CopyNote::SameOffsets(source.start, confirmed, ends_with_markers ? copy.end : common_end());
+    ExpectedCopy note = ExpectedCopy::SameOffsets(source.start, confirmed, ends_with_markers ? copy.end : common_end());
     if (is_open && may_end_with_clients)
       note.hole_excuse = "promote has aborted a transaction that is still open at the source";
     if (source_ends_with_aborts) note.pairs.insert(note.pairs.begin(), CopyPair{source.end, confirmed});

@@ -18,7 +18,7 @@ namespace slipstream {
 
 // Partitions and topics have the source's names.
 struct SameOffsetsProof {
-  std::map<TopicPartition, CopyNote> notes;
+  std::map<TopicPartition, ExpectedCopy> notes;
   std::map<TopicPartition, absl::Status> unread_at_source, unread_at_copy;
   std::set<std::string> promoted;  // clients may have used these copies
 

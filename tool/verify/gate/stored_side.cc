@@ -334,7 +334,7 @@ void ExcuseStartsOfLogDirs(const VerifiedSide& copy, std::vector<TopicFacts>& to
     for (const auto& [index, ends] : topic.copy->partitions) {
       const auto start = starts.find({topic.copy_name, index});
       if (start == starts.end() || !ends.ok() || !topic.notes.contains(index)) continue;
-      CopyNote& note = topic.notes.at(index);
+      ExpectedCopy& note = topic.notes.at(index);
       const Offset begin = std::min({start->second, ends->start, note.position().copy});
       if (begin <= note.origin().copy) continue;
       note.pairs.back() = {begin, begin};
