@@ -26,7 +26,7 @@ constexpr std::chrono::seconds kTimeForLastRestorePoint{3}, kTimeToStop{8};
 constexpr std::chrono::milliseconds kFirstPruneMax = std::chrono::minutes(10), kBetweenPrunes = std::chrono::hours(6);
 constexpr int kIntervalsBeforeFirstPrune = 10;
 // Retention at the source may overtake the first copy. The next restore point then begins later, and is whole.
-constexpr int64_t kTriesForWholeRestorePoint = 3;
+constexpr int64_t kTriesForCompleteRestorePoint = 3;
 constexpr int kFinalAuditsMax = 3;
 constexpr int kSharesPerScrubMin = 4;
 
@@ -255,7 +255,7 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
         "the source deleted records before they were copied; the newest restore point is whole. Back up more often, or "
         "keep records longer at the source");
   }
-  if (newest != nullptr && stored - passed >= kTriesForWholeRestorePoint)
+  if (newest != nullptr && stored - passed >= kTriesForCompleteRestorePoint)
     return absl::UnavailableError(newest->groups_are_old ? "the newest restore point lacks the offsets of groups"
                                                          : absl::StrCat("the newest restore point lacks records of ",
                                                                         newest->partitions_lacking,

@@ -236,7 +236,7 @@ asio::awaitable<absl::Status> CutOver::End() {
     if (!left.ok()) tell_(absl::StrCat(left.message(), "; check its replicas, and reassign it"));
   }
   std::optional<LinkAudit> audit;  // first, as it needs the topics
-  if (link_.has_target()) audit.emplace(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kAfterCutOver));
+  if (link_.has_target()) audit.emplace(parts_, link_, AuditOrder(LinkAuditOrder::Stage::kAfterCutOver));
   SLIP_CO_RETURN_IF_ERROR(co_await ForgetTopics());
   is_complete_ = true;
   if (!audit) co_return absl::OkStatus();

@@ -109,7 +109,7 @@ class CutOver {
   void TellOfSilentBrokers(const std::set<BrokerId>& silent);
 
   // --- audits (cut_over_audit.cc)
-  LinkAuditOrder AuditOrder(LinkAuditOrder::Moment moment) const;
+  LinkAuditOrder AuditOrder(LinkAuditOrder::Stage stage) const;
   asio::awaitable<absl::StatusOr<AuditReport>> Audit();  // before the cut-over
   // Returns true for a chosen partition that has to be complete: it is neither excused nor deleted at the source.
   bool IsAwaited(const LinkedPartition& partition) const;

@@ -51,8 +51,8 @@ bool ProvesAllRecords(const AuditReport& report) {
 
 }  // namespace
 
-LinkAuditOrder CutOver::AuditOrder(LinkAuditOrder::Moment moment) const {
-  return {.moment = moment,
+LinkAuditOrder CutOver::AuditOrder(LinkAuditOrder::Stage stage) const {
+  return {.stage = stage,
           .copies = chosen_,
           .only = chosen_.all ? nullptr : &order_.topics,
           .asks_source = !order_.without_source && link_.has_source(),
@@ -61,7 +61,7 @@ LinkAuditOrder CutOver::AuditOrder(LinkAuditOrder::Moment moment) const {
 
 asio::awaitable<absl::StatusOr<AuditReport>> CutOver::Audit() {
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil([this] { return link_.has_target(); }, "the target does not respond"));
-  LinkAudit audit(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kBeforeCutOver));
+  LinkAudit audit(parts_, link_, AuditOrder(LinkAuditOrder::Stage::kBeforeCutOver));
   AuditReport report = co_await audit.Run();
   if (link_.stopping()) co_return absl::CancelledError("the link was stopped");
   co_return report;
@@ -181,7 +181,7 @@ void CutOver::TellOfProof(const AuditReport& report) const {
 }
 
 void CutOver::TellOfFindings(const AuditReport& report, absl::string_view prefix) const {
-  const bool asks_source = AuditOrder(LinkAuditOrder::Moment::kBeforeCutOver).asks_source;
+  const bool asks_source = AuditOrder(LinkAuditOrder::Stage::kBeforeCutOver).asks_source;
   for (const AuditLine& line : SummarizeItems(report.items)) {
     const bool needs_source = line.example.cause == Cause::kSourceUnknown || line.example.cause == Cause::kLag;
     if (line.example.fails && (asks_source || !needs_source)) tell_(absl::StrCat(prefix, line.Describe()));

@@ -30,8 +30,8 @@ bool MayAwaitCreation(const LinkedPartition* partition) {
 }
 
 // Returns how many replicas a copy needs besides the link's; 0 or less: any. A cut-over asks for no more than fit.
-int16_t AskedReplicas(const LinkConfig& config, const LinkParts& parts, LinkAuditOrder::Moment moment) {
-  if (moment == LinkAuditOrder::Moment::kRunning || config.replication_factor <= 0) return config.replication_factor;
+int16_t AskedReplicas(const LinkConfig& config, const LinkParts& parts, LinkAuditOrder::Stage stage) {
+  if (stage == LinkAuditOrder::Stage::kRunning || config.replication_factor <= 0) return config.replication_factor;
   const size_t hosts = ReplicaPlacer(parts.member.image(), parts.self).CountHosts();
   return static_cast<int16_t>(std::min(static_cast<size_t>(config.replication_factor), hosts));
 }
@@ -59,18 +59,18 @@ Offset LogStartOfFollower(const HostedPartition& hosted, BrokerId follower) {
 
 LinkAudit::LinkAudit(const LinkParts& parts, Link& link, LinkAuditOrder order)
     : parts_(parts), link_(link), order_(std::move(order)), tasks_(link.tasks()) {
-  facts_.promise = order_.moment == Moment::kRunning ? Promise::kRunning : Promise::kComplete;
+  facts_.promise = order_.stage == Stage::kRunning ? Promise::kRunning : Promise::kComplete;
   facts_.excused = order_.excused;
   // After a typo in its patterns a link copies nothing. So promote needs a selected topic too, unless it has no source
   // to wait for, or is about a part of the topics.
-  const bool ends_whole_link = order_.moment == Moment::kBeforeCutOver && order_.asks_source &&
-                               order_.only == nullptr && parts_.linked.promoted().empty();
-  facts_.is_share = order_.moment != Moment::kRunning && !ends_whole_link;
+  const bool ends_whole_link = order_.stage == Stage::kBeforeCutOver && order_.asks_source && order_.only == nullptr &&
+                               parts_.linked.promoted().empty();
+  facts_.is_share = order_.stage != Stage::kRunning && !ends_whole_link;
   for (const auto& [copy, linked] : parts_.linked.topics()) {
-    const bool is_begun = parts_.linked.IsPromoted(copy) && order_.moment != Moment::kAfterCutOver;
+    const bool is_begun = parts_.linked.IsPromoted(copy) && order_.stage != Stage::kAfterCutOver;
     if (order_.copies.Has(copy) && !is_begun) AddCopy(copy, linked);
   }
-  if (link_.has_source() && order_.moment != Moment::kAfterCutOver) AddUncopied();
+  if (link_.has_source() && order_.stage != Stage::kAfterCutOver) AddUncopied();
 }
 
 const LinkedPartition* LinkAudit::FindPartition(const std::string& source_topic, int32_t number) const {
@@ -86,10 +86,10 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
   topic.copy_name = copy;
   topic.excuse = is_wanted ? "" : "--topic or --exclude leaves it out, so its copy gets no new records";
   topic.was_copied = linked.source_cluster == link_.source_metadata().cluster_id;
-  topic.is_handed_over = order_.moment == Moment::kAfterCutOver;
+  topic.is_handed_over = order_.stage == Stage::kAfterCutOver;
   topic.source_id = linked.source_topic_id;
   // A topic that a failback has taken over keeps its replicas.
-  if (const int16_t others = AskedReplicas(link_.config(), parts_, order_.moment);
+  if (const int16_t others = AskedReplicas(link_.config(), parts_, order_.stage);
       others > 0 && !parts_.linked.own_settings().contains(copy)) {
     const bool is_replica = !topic.is_handed_over && !parts_.linked.HasCutOverBegun(copy);  // this broker
     topic.replicas = static_cast<int16_t>(std::min<int>(others + (is_replica ? 1 : 0), INT16_MAX));
@@ -103,7 +103,7 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
     return;
   }
   // The state of a partition that is not being copied says why, so a running link needs no finding about it.
-  if (order_.moment == Moment::kRunning) topic.share.emplace();
+  if (order_.stage == Stage::kRunning) topic.share.emplace();
   const LinkedPartitions::Map& all = link_.partitions();
   for (auto each = all.lower_bound({topic.name, 0}); each != all.end() && each->first.topic == topic.name; ++each) {
     const std::optional<ExpectedCopy> note = ExpectedCopyFor(*each->second);
@@ -133,7 +133,7 @@ void LinkAudit::AddSettings(TopicFacts& topic) const {
 
 std::optional<ExpectedCopy> LinkAudit::ExpectedCopyFor(const LinkedPartition& partition) const {
   const MirroredPartition& copy = partition.copy;
-  const bool is_copying = order_.asks_source && order_.moment != Moment::kAfterCutOver;
+  const bool is_copying = order_.asks_source && order_.stage != Stage::kAfterCutOver;
   if (copy.copied_to < Offset{0} || (is_copying ? copy.state() != MirrorState::kRunning : copy.needs_help()))
     return std::nullopt;
   // An empty log moves to the source's log start with its first batch.
@@ -146,7 +146,7 @@ std::optional<ExpectedCopy> LinkAudit::ExpectedCopyFor(const LinkedPartition& pa
   const Offset confirmed = is_compared ? copy.copied_to : std::min(partition.last_batch->base_offset, copy.copied_to);
   ExpectedCopy note = ExpectedCopy::SameOffsets(Offset{0}, confirmed, copy.copied_to);
   if (link_.config().PassesGaps(copy.source.topic)) note.gap_excuse = "--on-gap continue";
-  note.has_keys_in_doubt = order_.moment == Moment::kBeforeCutOver && link_.tombstones().IsInDoubt(copy.source);
+  note.has_keys_in_doubt = order_.stage == Stage::kBeforeCutOver && link_.tombstones().IsInDoubt(copy.source);
   return note;
 }
 
@@ -172,7 +172,7 @@ void LinkAudit::AddUncopied() {
     const LinkedPartition* const first = FindPartition(from, 0);
     const bool is_undecided = (first == nullptr || first->copy.state() == MirrorState::kFindingPosition) &&
                               parts_.member.image().FindTopic(to) != nullptr;
-    if (is_undecided && order_.moment == Moment::kRunning) {
+    if (is_undecided && order_.stage == Stage::kRunning) {
       facts_.is_share = true;  // so something is selected
       continue;
     }
@@ -188,7 +188,7 @@ void LinkAudit::AddUncopied() {
 }
 
 asio::awaitable<AuditReport> LinkAudit::Run() {
-  if (!order_.asks_source || order_.moment == Moment::kAfterCutOver) tasks_.Spawn(CancelAfter(kHurriedAuditMax));
+  if (!order_.asks_source || order_.stage == Stage::kAfterCutOver) tasks_.Spawn(CancelAfter(kHurriedAuditMax));
   co_await Ask();
   tasks_.Cancel();
   co_await tasks_.WaitForAll();
@@ -225,7 +225,7 @@ asio::awaitable<void> LinkAudit::Ask() {
   if (order_.asks_source && link_.copies_groups()) {
     groups.emplace(tasks_, link_, facts_);
     co_await groups->Read(copy.admin(), patience);
-    if (order_.only == nullptr && order_.moment != Moment::kAfterCutOver) groups->AddMissingNames();
+    if (order_.only == nullptr && order_.stage != Stage::kAfterCutOver) groups->AddMissingNames();
   }
   co_await copy.AskAsCopy(facts_);
   for (TopicFacts& topic : facts_.topics)
@@ -240,7 +240,7 @@ asio::awaitable<void> LinkAudit::Ask() {
   if (order_.asks_source) co_await AskMissingSettings(source);
   co_await copy.AskSizes(facts_);
   if (groups) co_await groups->Complete();
-  if (!groups || order_.moment != Moment::kBeforeCutOver || !link_.config().commit_group_offsets) co_return;
+  if (!groups || order_.stage != Stage::kBeforeCutOver || !link_.config().commit_group_offsets) co_return;
   const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return link_.groups().IsWanted(group); };
   const GroupsAtCopy at_copy = co_await ReadGroupsAtCopy(tasks_, copy.admin(), is_wanted);
   const std::set<std::string> suspects = FindGroupsWithLeftovers(at_copy, facts_);
@@ -287,7 +287,7 @@ LinkAudit::Starts LinkAudit::AddStartsOfFollowers() {
 void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
   Starts added;
   std::map<TopicPartition, Offset> slowest;
-  if (order_.moment == Moment::kBeforeCutOver) slowest = FindSlowestGroups(facts_);
+  if (order_.stage == Stage::kBeforeCutOver) slowest = FindSlowestGroups(facts_);
   for (TopicFacts& topic : facts_.topics) {
     const auto noted = taken_over_.find(topic.copy_name);
     if (noted == taken_over_.end() || !topic.copy.ok()) continue;
@@ -306,7 +306,7 @@ void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
       note->second.start_excuse = "the target had deleted them before --failback";
     }
   }
-  if (order_.moment == Moment::kRunning) parts_.linked.NoteStarts(added).IgnoreError();  // the next audit tries again
+  if (order_.stage == Stage::kRunning) parts_.linked.NoteStarts(added).IgnoreError();  // the next audit tries again
 }
 
 void LinkAudit::RecallSource() {
@@ -353,7 +353,7 @@ void LinkAudit::AddReason(AuditItem& item) const {
   if (item.cause != Cause::kTopicMissing && item.cause != Cause::kPartitionMissing && item.cause != Cause::kNoNote)
     return;
   const LinkedPartition* const partition = FindPartition(item.name, std::max(item.partition, 0));
-  if (order_.moment == Moment::kRunning && item.cause != Cause::kNoNote && MayAwaitCreation(partition) &&
+  if (order_.stage == Stage::kRunning && item.cause != Cause::kNoNote && MayAwaitCreation(partition) &&
       parts_.linked.Find(link_.config().names.Of(item.name)) != nullptr) {
     item.cause = Cause::kLag;
     item.fails = false;
@@ -362,12 +362,12 @@ void LinkAudit::AddReason(AuditItem& item) const {
   }
   if (partition == nullptr) return;
   const MirroredPartition& copy = partition->copy;
-  const bool is_too_late = !order_.asks_source || order_.moment == Moment::kAfterCutOver;  // to copy anything again
+  const bool is_too_late = !order_.asks_source || order_.stage == Stage::kAfterCutOver;  // to copy anything again
   if (!copy.reason().ok())
     item.detail = is_too_late ? partition->ReasonWithoutAdvice() : std::string(copy.reason().message());
   // The partition had no position when the audit began, and the link copies it by itself. So promote waits for it.
   const bool begins = copy.state() == MirrorState::kRunning || copy.state() == MirrorState::kFindingPosition;
-  if (item.cause == Cause::kNoNote && begins && order_.asks_source && order_.moment != Moment::kAfterCutOver) {
+  if (item.cause == Cause::kNoNote && begins && order_.asks_source && order_.stage != Stage::kAfterCutOver) {
     item.cause = Cause::kLag;
     item.fails = facts_.promise != Promise::kRunning;
     if (item.detail.empty()) item.detail = "it is just beginning";

@@ -16,8 +16,8 @@
 namespace slipstream {
 
 struct LinkAuditOrder {
-  enum class Moment : uint8_t { kRunning, kBeforeCutOver, kAfterCutOver };
-  Moment moment = Moment::kRunning;
+  enum class Stage : uint8_t { kRunning, kBeforeCutOver, kAfterCutOver };
+  Stage stage = Stage::kRunning;
   ChosenCopies copies{.all = true, .names = {}};
   const TopicPatterns* only = nullptr;  // the source's topics that are to have a copy; nullptr: all selected ones
   // False: what the source said last stands in for it. The report then shows faults of the copy, and proves nothing.
@@ -36,7 +36,7 @@ class LinkAudit {
   asio::awaitable<AuditReport> Run();
 
  private:
-  using Moment = LinkAuditOrder::Moment;
+  using Stage = LinkAuditOrder::Stage;
   using Starts = std::map<std::string, LinkedTopics::Starts>;  // by the target's names
 
   // --- before anybody is asked

@@ -17,7 +17,7 @@ namespace {
 // Returns nullopt for "latest" too, and for a time before 1970.
 std::optional<Timestamp> ParseStartTime(absl::string_view text, const absl::StatusOr<absl::TimeZone>& zone,
                                         absl::Time now = absl::Now()) {
-  const std::optional<Timestamp> time = ParseMomentTime(text, zone, now).value_or(std::nullopt);
+  const std::optional<Timestamp> time = ParsePointInTime(text, zone, now).value_or(std::nullopt);
   return time && time->value >= 0 ? time : std::nullopt;
 }
 

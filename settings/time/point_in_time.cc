@@ -197,8 +197,8 @@ absl::StatusOr<Timestamp> ParseDayAndTime(absl::string_view text, const std::str
 
 }  // namespace
 
-absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
-                                                         const absl::StatusOr<absl::TimeZone>& zone, absl::Time now) {
+absl::StatusOr<std::optional<Timestamp>> ParsePointInTime(absl::string_view text,
+                                                          const absl::StatusOr<absl::TimeZone>& zone, absl::Time now) {
   const std::string quoted = absl::StrCat("'", Printable(text), "'");
   text = absl::StripAsciiWhitespace(text);
   if (text.empty() || absl::EqualsIgnoreCase(text, "latest")) return std::nullopt;
@@ -232,7 +232,7 @@ absl::StatusOr<absl::TimeZone> FindLocalZone() {
   return absl::InvalidArgumentError(absl::StrCat("the time zone in ", kZoneFile, " cannot be read"));
 }
 
-std::string FormatMomentTime(Timestamp time, absl::TimeZone zone) {
+std::string FormatPointInTime(Timestamp time, absl::TimeZone zone) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%E3S %Ez", absl::FromUnixMillis(time.value), zone);
 }
 

@@ -25,11 +25,11 @@ absl::StatusOr<absl::TimeZone> FindLocalZone();
 // "Z", "UTC", "+01:00", "UTC+1" or the name of a zone may follow. Otherwise the time is that of `zone`. "" and "latest"
 // give nullopt. kInvalidArgument says what is expected; also for a time that the zone has twice or never, because its
 // clocks were set, and if `zone` is needed but not known.
-absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
-                                                         const absl::StatusOr<absl::TimeZone>& zone = FindLocalZone(),
-                                                         absl::Time now = absl::Now());
+absl::StatusOr<std::optional<Timestamp>> ParsePointInTime(absl::string_view text,
+                                                          const absl::StatusOr<absl::TimeZone>& zone = FindLocalZone(),
+                                                          absl::Time now = absl::Now());
 
-// Returns "2026-12-22 14:28:59.013 +01:00", which ParseMomentTime reads.
-std::string FormatMomentTime(Timestamp time, absl::TimeZone zone = absl::LocalTimeZone());
+// Returns "2026-12-22 14:28:59.013 +01:00", which ParsePointInTime reads.
+std::string FormatPointInTime(Timestamp time, absl::TimeZone zone = absl::LocalTimeZone());
 
 }  // namespace slipstream

@@ -43,7 +43,7 @@ size_t AppendRequest::IndexOf(const RestorePointSummary* restore_point) const {
 }
 
 std::string AppendRequest::AtFlagOf(size_t restore_point) const {
-  return absl::StrCat("--at '", FormatMomentTime(SummaryOf(restore_point).time), "'");
+  return absl::StrCat("--at '", FormatPointInTime(SummaryOf(restore_point).time), "'");
 }
 
 absl::StatusOr<const TopicAtRestorePoint*> AppendRequest::At(size_t restore_point) const {

@@ -52,7 +52,7 @@ absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const
   return WithExitCode(DamageAsError(location, damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
 }
 
-std::string AdviseWholeRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {
+std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {
   const absl::StatusOr<BackupDamage> damage =
       FindDamage(backup.catalog, {.known = backup.catalog.head().scrub.damaged});
   const RestorePointSummary* whole = nullptr;
@@ -62,7 +62,7 @@ std::string AdviseWholeRestorePoint(const OpenedBackup& backup, const RestorePoi
       whole = &restore_point;
   return whole == nullptr
              ? ""
-             : absl::StrCat(". The last intact restore point is --at '", FormatMomentTime(whole->time), "'");
+             : absl::StrCat(". The last intact restore point is --at '", FormatPointInTime(whole->time), "'");
 }
 
 }  // namespace slipstream

@@ -17,8 +17,8 @@ absl::StatusOr<std::chrono::milliseconds> ParseScrubPeriod(const std::string& te
 // Errors carry their exit codes.
 absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const std::string& age_max);
 
-// Returns a sentence that names the last whole restore point before this one; "": there is none.
+// Returns a sentence that names the last intact restore point before this one; "": there is none.
 // Reads the whole catalog.
-std::string AdviseWholeRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled);
+std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled);
 
 }  // namespace slipstream

@@ -61,9 +61,9 @@ std::string DescribeListed(const ListedRestorePoint& restore_point) {
 }
 
 void PrintRestorePoints(std::span<const ListedRestorePoint> restore_points) {
-  std::string times = FormatMomentTime(restore_points.front().summary->time);
+  std::string times = FormatPointInTime(restore_points.front().summary->time);
   if (restore_points.size() > 1)
-    absl::StrAppend(&times, " to ", FormatMomentTime(restore_points.back().summary->time), ", ", restore_points.size(),
+    absl::StrAppend(&times, " to ", FormatPointInTime(restore_points.back().summary->time), ", ", restore_points.size(),
                     " restore points");
   PrintTo(stdout, "{}: {}\n", times, DescribeListed(restore_points.back()));
 }
@@ -106,7 +106,7 @@ void PrintHistory(const BackupHistory& history, const std::vector<ListedRestoreP
   if (!history.events.empty()) PrintTo(stdout, "\n");
   if (skipped > 0) PrintTo(stdout, "{} earlier events; --all lists them\n", skipped);
   for (const BackupEvent& event : std::span(history.events).subspan(skipped))
-    PrintTo(stdout, "{}: {}\n", FormatMomentTime(event.time), Printable(event.text));
+    PrintTo(stdout, "{}: {}\n", FormatPointInTime(event.time), Printable(event.text));
 }
 
 // Reads the catalog once, for the damage and for the bytes of the topics.
@@ -144,7 +144,7 @@ void PrintPruned(const PruneResult& pruned, const PruneFlags& flags) {
   if (pruned.deleted.restore_points + pruned.marked.restore_points == 0)
     PrintTo(stdout, "all restore points stay\n");
   else
-    PrintTo(stdout, "the restore points from {} on stay\n", FormatMomentTime(pruned.oldest));
+    PrintTo(stdout, "the restore points from {} on stay\n", FormatPointInTime(pruned.oldest));
   for (const std::string& line : DescribePrune(pruned, flags.dry_run)) PrintTo(stdout, "{}\n", line);
 }
 

@@ -106,7 +106,7 @@ std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& parti
       requests += RequestsForDownload(each.range().size);
   }
   if (name().starts_with("s3://")) requests = std::min<size_t>(requests, plan_.requests);
-  return absl::StrCat(name(), " at ", FormatMomentTime(plan_.summary.time), ": ",
+  return absl::StrCat(name(), " at ", FormatPointInTime(plan_.summary.time), ": ",
                       reads_records_ ? "downloading " : "comparing names, sizes and offsets; --records would download ",
                       HumanBytes(static_cast<double>(bytes)), " in ", requests, " requests");
 }

@@ -34,7 +34,7 @@ void PrintListedKey(const ListedKey& key, bool is_json) {
                    {"in_use", key.is_own},
                    {"damaged", is_damaged}});
   else
-    PrintTo(stdout, "{}: {}{}\n", key.id, is_damaged ? "damaged" : "added " + FormatMomentTime(key.time),
+    PrintTo(stdout, "{}: {}{}\n", key.id, is_damaged ? "damaged" : "added " + FormatPointInTime(key.time),
             key.is_own ? "; the key of --key-file" : "");
 }
 

@@ -44,7 +44,7 @@ class AccidentFinder {
     const int64_t expired = CountOffsetsOf(RecordsBefore(expired_, *then));
     return LastAccident{
         since, CountOffsetsOf(RecordsBefore(older_, *then)) - expired, expired,
-        kept_from_ ? absl::StrCat("--from-time '", FormatMomentTime(*kept_from_), "'") : "--from-offset 0"};
+        kept_from_ ? absl::StrCat("--from-time '", FormatPointInTime(*kept_from_), "'") : "--from-offset 0"};
   }
 
  private:

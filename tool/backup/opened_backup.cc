@@ -86,8 +86,8 @@ std::string DescribeAge(std::chrono::milliseconds age) {
 void WarnOfTimesOutOfOrder(const std::vector<RestorePointSummary>& restore_points) {
   const auto before = std::ranges::adjacent_find(restore_points, std::ranges::greater(), &RestorePointSummary::time);
   if (before == restore_points.end()) return;
-  PrintTrouble(absl::StrCat("the times of the restore points are out of order: ", FormatMomentTime((before + 1)->time),
-                            " was taken after ", FormatMomentTime(before->time),
+  PrintTrouble(absl::StrCat("the times of the restore points are out of order: ", FormatPointInTime((before + 1)->time),
+                            " was taken after ", FormatPointInTime(before->time),
                             ". To be sure of the restore point, give --at its exact time from `backup list --all`"));
 }
 
@@ -132,7 +132,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreWith(const BackupSettings&
   const auto on_lost = [location = store->location()](const std::vector<std::string>& ids, Timestamp seen_at) {
     PrintTrouble(
         absl::StrCat(location, " has lost or changed keys, so the backup stores them again: ", absl::StrJoin(ids, ", "),
-                     ". Repeat each `backup key add` and `backup key remove` since ", FormatMomentTime(seen_at)));
+                     ". Repeat each `backup key add` and `backup key remove` since ", FormatPointInTime(seen_at)));
   };
   return MakeEncryptedStore(std::move(store), std::move(key), on_lost);
 }
@@ -173,15 +173,15 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen,
                                                const PartVisitor& on_part) const {
-  SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(at));  // the flag has checked it
+  SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParsePointInTime(at));  // the flag has checked it
   if (time) WarnOfTimesOutOfOrder(history.restore_points);
   const RestorePointSummary* const summary = Choose(at);
   if (summary == nullptr) {
     const std::string why =
         history.restore_points.empty()
             ? " has no restore point yet: the backup has not caught up once"
-            : absl::StrCat(" has no restore point at or before ", FormatMomentTime(*time), "; its oldest is ",
-                           FormatMomentTime(history.restore_points.front().time));
+            : absl::StrCat(" has no restore point at or before ", FormatPointInTime(*time), "; its oldest is ",
+                           FormatPointInTime(history.restore_points.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
   }
   return Plan(*summary, is_chosen, on_part);
@@ -202,7 +202,7 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const RestorePointSummary& summar
 }
 
 const RestorePointSummary* OpenedBackup::Choose(const std::string& at) const {
-  return RestorePointAt(history.restore_points, ParseMomentTime(at).value_or(std::nullopt), TimeOf(*store));
+  return RestorePointAt(history.restore_points, ParsePointInTime(at).value_or(std::nullopt), TimeOf(*store));
 }
 
 std::string OpenedBackup::NameOfPoint(const RestorePointSummary& restore_point) const {
@@ -250,7 +250,7 @@ void AddAtFlag(CLI::App& command, std::string& at) {
       command, "--at", at,
       "the backup's last restore point at or before this time, such as 14:29, '2026-12-22 14:29', 'yesterday 14:00' or "
       "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
-      ->check(Parses([](const std::string& text) { return ParseMomentTime(text); }));
+      ->check(Parses([](const std::string& text) { return ParsePointInTime(text); }));
 }
 
 }  // namespace slipstream

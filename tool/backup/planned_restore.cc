@@ -69,14 +69,14 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
     return plan;
   }
   return WithExitCode(
-      absl::NotFoundError(absl::StrCat("at ", FormatMomentTime(plan.summary.time), ", ", absl::StrJoin(misses, "; "))),
+      absl::NotFoundError(absl::StrCat("at ", FormatPointInTime(plan.summary.time), ", ", absl::StrJoin(misses, "; "))),
       ExitCode::kCannotStart);
 }
 
 void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const RestoreFlags& flags, bool resumes) {
   const RestorePlan& plan = restore.plan;
   const RestoreCosts& costs = restore.costs;
-  const std::optional<Timestamp> at = resumes ? std::nullopt : ParseMomentTime(flags.at).value_or(std::nullopt);
+  const std::optional<Timestamp> at = resumes ? std::nullopt : ParsePointInTime(flags.at).value_or(std::nullopt);
   if (flags.backup.format == "json") {
     std::vector<std::string> objects;  // archived ones must be retrieved first
     for (const StoredObject& object : flags.dry_run ? plan.objects : std::vector<StoredObject>())
@@ -93,12 +93,12 @@ void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const 
                    {"requests", costs.requests},
                    {"disk_bytes", costs.disk_bytes}});
   } else {
-    if (at) PrintTo(stdout, "--at means {}\n", FormatMomentTime(*at));
+    if (at) PrintTo(stdout, "--at means {}\n", FormatPointInTime(*at));
     for (const auto& [flag, text] : {std::pair("--from-time", flags.from_time), std::pair("--to-time", flags.to_time)})
-      if (const std::optional<Timestamp> time = ParseMomentTime(text).value_or(std::nullopt); time && !resumes)
-        PrintTo(stdout, "{} means {}\n", flag, FormatMomentTime(*time));
+      if (const std::optional<Timestamp> time = ParsePointInTime(text).value_or(std::nullopt); time && !resumes)
+        PrintTo(stdout, "{} means {}\n", flag, FormatPointInTime(*time));
     if (resumes) PrintTo(stdout, "resuming an earlier run, with its restore point\n");
-    PrintTo(stdout, "restore point {}: {}, {}; {} to download in {}, {} {}\n", FormatMomentTime(plan.summary.time),
+    PrintTo(stdout, "restore point {}: {}, {}; {} to download in {}, {} {}\n", FormatPointInTime(plan.summary.time),
             Counted(plan.source.topics.size(), "topic", "topics"),
             Counted(restore.partitions(), "partition", "partitions"),
             HumanBytes(static_cast<double>(costs.download_bytes)), Counted(costs.requests, "request", "requests"),
@@ -138,13 +138,13 @@ bool WarnOfFlaws(const RestorePlan& plan) {
 }
 
 void WarnIfFarBefore(const RestorePlan& plan, const OpenedBackup& backup, const std::string& at) {
-  const Timestamp wanted = ParseMomentTime(at).value_or(std::nullopt).value_or(plan.summary.time);
+  const Timestamp wanted = ParsePointInTime(at).value_or(std::nullopt).value_or(plan.summary.time);
   const auto distance = std::chrono::milliseconds(wanted.value - plan.summary.time.value);
   const std::chrono::milliseconds interval(backup.catalog.head().header.writer.interval_ms);
   if (distance > std::max<std::chrono::milliseconds>(kRestorePointIsFarBefore, 2 * interval))
     PrintTrouble(absl::StrCat("the restore point is ",
                               std::chrono::duration_cast<std::chrono::minutes>(distance).count(), " minutes before ",
-                              FormatMomentTime(wanted), ": the backup has none in between"));
+                              FormatPointInTime(wanted), ": the backup has none in between"));
 }
 
 absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
@@ -152,7 +152,7 @@ absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
   for (const RestorePointSummary& restore_point : history.restore_points)
     if (restore_point.entry < plan.summary.entry && restore_point.partitions_lacking == 0)
       earlier =
-          absl::StrCat(", or choose the last whole restore point: --at '", FormatMomentTime(restore_point.time), "'");
+          absl::StrCat(", or choose the last whole restore point: --at '", FormatPointInTime(restore_point.time), "'");
   return WithExitCode(absl::OutOfRangeError(absl::StrCat(
                           "this restore point lacks records; add --accept-gaps to restore what is there", earlier)),
                       ExitCode::kGap);
@@ -169,7 +169,7 @@ absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup
   }
   return WithExitCode(
       absl::DataLossError(absl::StrCat(listed.message(), ", and --accept-gaps restores the intact records",
-                                       AdviseWholeRestorePoint(backup, plan.summary))),
+                                       AdviseIntactRestorePoint(backup, plan.summary))),
       ExitCode::kDivergence);
 }
 
@@ -197,7 +197,7 @@ absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const R
   ranges.merge(kept);
   if (std::ranges::any_of(ranges, [](const auto& each) { return each.second.from < each.second.to; })) return ranges;
   return CannotStart(absl::NotFoundError(absl::StrCat(
-      "at ", FormatMomentTime(whole.summary.time), ", the chosen topics have no records for ", RangeFlagsOf(flags))));
+      "at ", FormatPointInTime(whole.summary.time), ", the chosen topics have no records for ", RangeFlagsOf(flags))));
 }
 
 // What the chosen records of a partition need of the backup. Takes its stored ranges in their order.

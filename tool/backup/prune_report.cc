@@ -17,8 +17,8 @@ std::string DescribePrunedPart(const PrunedPart& part, size_t all) {
                                   HumanBytes(static_cast<double>(part.bytes)));
   if (part.restore_points > 0)
     absl::StrAppend(&text, ", and ", part.restore_points, " of ", all,
-                    " restore points: ", FormatMomentTime(part.first));
-  if (part.restore_points > 1) absl::StrAppend(&text, " to ", FormatMomentTime(part.last));
+                    " restore points: ", FormatPointInTime(part.first));
+  if (part.restore_points > 1) absl::StrAppend(&text, " to ", FormatPointInTime(part.last));
   return text;
 }
 
@@ -40,7 +40,7 @@ std::vector<std::string> DescribePrune(const PruneResult& pruned, bool dry_run) 
   if (pruned.marked.restore_points > 0)
     lines.push_back(
         absl::StrCat(dry_run ? "would mark " : "marked ", DescribePrunedPart(pruned.marked, pruned.restore_points),
-                     "; to keep them, prune with a longer --keep before ", FormatMomentTime(pruned.deletion_at)));
+                     "; to keep them, prune with a longer --keep before ", FormatPointInTime(pruned.deletion_at)));
   return lines;
 }
 
@@ -67,7 +67,7 @@ void WarnOfHeldRestorePoints(const PruneResult& pruned) {
   if (!pruned.is_held) return;
   PrintTrouble(absl::StrCat("--keep ", FormatRetention(pruned.keep), " deletes more than half of the restore points, ",
                             pruned.marked.restore_points, " of ", pruned.restore_points - pruned.deleted.restore_points,
-                            ", so that waits a week, until ", FormatMomentTime(pruned.deletion_at),
+                            ", so that waits a week, until ", FormatPointInTime(pruned.deletion_at),
                             ". Check --keep and the clock; if both are right, `backup prune --grace` waits less"));
 }
 

@@ -108,10 +108,10 @@ absl::Status CheckCheckpointsFit(const AppendChoice& choice) {
 
 // A range, or a loss in several steps, has records of several restore points.
 std::string DescribeAppendedRecords(const AppendChoice& choice) {
-  const std::string since = FormatMomentTime(choice.since->time);
+  const std::string since = FormatPointInTime(choice.since->time);
   if (choice.is_same_topic) return absl::StrCat("that it has deleted since ", since);
   if (choice.since == choice.restore_point) return absl::StrCat("of the topic as it was at ", since);
-  return absl::StrCat("that the topic had between ", since, " and ", FormatMomentTime(choice.restore_point->time));
+  return absl::StrCat("that the topic had between ", since, " and ", FormatPointInTime(choice.restore_point->time));
 }
 
 // One run of `restore --append`. It plans and checks all topics before it writes to one.

@@ -22,7 +22,7 @@ namespace {
 constexpr int64_t kRangeClockLeadMs = 5 * 60'000;  // of a producer's clock over the store's
 
 absl::StatusOr<Timestamp> ParseRangeTime(const std::string& text) {
-  SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(text));
+  SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParsePointInTime(text));
   if (time) return *time;
   return absl::InvalidArgumentError("must be a time, such as '2026-12-22 14:29' or '2h ago'");
 }

@@ -156,7 +156,7 @@ class ClusterRestoreRun {
         return absl::FailedPreconditionError(
             absl::StrCat("topic ", *restored.begin(), " is already restored from an earlier restore point, and topic ",
                          topic, " is not; name only the further topics with --topic, or add --at '",
-                         FormatMomentTime(plan.summary.time), "'"));
+                         FormatPointInTime(plan.summary.time), "'"));
     PrintTrouble(
         "these topics are already restored from an earlier restore point, and get no newer records; for those, "
         "choose another --topic-prefix");

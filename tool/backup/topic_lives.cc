@@ -90,7 +90,7 @@ void TopicLives::Print(bool is_json) const {
       PrintTo(stdout, "{}: {}\n", Printable(topic.name), size);
     else
       PrintTo(stdout, "{}: deleted{}; the old topic is last in --at '{}': {}\n", Printable(topic.name),
-              is_name_used ? " and created again" : "", FormatMomentTime(topic.last_restore_point->time), size);
+              is_name_used ? " and created again" : "", FormatPointInTime(topic.last_restore_point->time), size);
   }
   if (unlisted_ > 0) PrintTo(stdout, "--all lists {}\n", Counted(unlisted_, "more topic", "more topics"));
   if (has_more_deleted_) PrintTo(stdout, "--all lists more deleted topics\n");
@@ -103,7 +103,7 @@ void WarnOfDeletedTopic(const OpenedBackup& backup, const RestorePointSummary& r
   if (!last.ok() || *last == nullptr || (*last)->entry >= restore_point.entry) return;
   PrintTrouble(absl::StrCat("topic ", topic, " was deleted", exists ? " and created again" : "",
                             " before this restore point; the old one is last in --at '",
-                            FormatMomentTime((*last)->time), "'"));
+                            FormatPointInTime((*last)->time), "'"));
 }
 
 }  // namespace slipstream

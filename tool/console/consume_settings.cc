@@ -103,12 +103,12 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
   if (flags.offset.find(':') == 1)
     return absl::InvalidArgumentError(
         "--offset: write a time with two digits, as in 09:30, and a partition with --partition");
-  if (const auto time = ParseMomentTime(flags.offset); may_be_time && time.ok() && *time) {
+  if (const auto time = ParsePointInTime(flags.offset); may_be_time && time.ok() && *time) {
     config.start = std::max(**time, Timestamp{0});
     return absl::OkStatus();
   }
   if (may_be_time && absl::StrContains(flags.offset, ':'))
-    return Annotate(ParseMomentTime(flags.offset).status(), "--offset");
+    return Annotate(ParsePointInTime(flags.offset).status(), "--offset");
   if (!flags.partition)
     return absl::InvalidArgumentError("--offset counts within one partition: name it with --partition");
   int64_t offset = 0;

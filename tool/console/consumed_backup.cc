@@ -115,7 +115,7 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
     WarnOfDeletedTopic(backup, plan.summary, config.topic, deletion->second, !plan.source.topics.empty());
   if (plan.source.topics.empty())
     return CannotStart(absl::NotFoundError(absl::StrCat(
-        "at ", FormatMomentTime(plan.summary.time), " the backup has no ",
+        "at ", FormatPointInTime(plan.summary.time), " the backup has no ",
         config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ", config.topic,
         "; `slipstream backup list` shows its topics, and --at chooses an earlier restore point")));
   SLIP_ASSIGN_OR_RETURN(TransactionLedger ledger,

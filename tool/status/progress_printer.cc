@@ -23,7 +23,7 @@ namespace {
 std::string NewestRestorePointText(const BackupFigures& backup) {
   if (!backup.newest_restore_point) return "none yet";
   const auto since_1970 = backup.newest_restore_point->time_since_epoch();
-  return FormatMomentTime(Timestamp{std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count()});
+  return FormatPointInTime(Timestamp{std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count()});
 }
 
 // Returns text such as ", 2 await their leader", or "" if all partitions are being copied.

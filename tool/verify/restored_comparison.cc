@@ -136,7 +136,7 @@ void WarnOfOtherRestores(const RestoreTarget::Checkpoints& checkpoints, const Ba
     if (checkpoint.point == point) continue;
     const RestorePointSummary* const other = backup.backup().FindPoint(checkpoint.point);
     return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored from another restore point",
-                                     other == nullptr ? "" : "; add --at '" + FormatMomentTime(other->time) + "'"));
+                                     other == nullptr ? "" : "; add --at '" + FormatPointInTime(other->time) + "'"));
   }
 }
 
