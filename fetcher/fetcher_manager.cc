@@ -27,7 +27,7 @@ void FetcherManager::Start(const Key& key, Slot& slot, const Endpoint& endpoint)
   const std::string name = absl::StrCat(name_, "-", key.fetcher_id, "-",
                                         key.leader.value);  // FM-17; the system shows the first 15 characters
   FetcherConfig config = config_;
-  // Each thread that a long link adds gets smaller responses: 16 threads need four times the memory of one.
+  // Each thread added for a far leader gets smaller responses: 16 threads need four times the memory of one.
   if (long_links_.contains(key.leader) && key.fetcher_id >= config_.num_replica_fetchers) {
     int32_t& bytes = config.replica_fetch_response_max_bytes;
     bytes = std::min(bytes, std::max(bytes / (key.fetcher_id + 1), kFarResponseBytesMin));

@@ -16,7 +16,7 @@ constexpr size_t kClusterConnectionsMax = 24, kBrokerConnectionsLeast = 4;
 constexpr double kConnectionRateMin = 256 << 10;
 // A response counts when it ends. So the responses of several connections need a longer window to give a true rate.
 constexpr std::chrono::milliseconds kWindowMin{250}, kWidenedWindowMin{2'000};
-// The link is the limit if connections wait this part of the time. Those that remain after a catch-up wait half.
+// The network is the limit if connections wait this part of the time. Those left after a catch-up wait half.
 constexpr double kWaitingPartMin = 0.7;
 constexpr int kSlowStartRoundTrips = 6;  // in which a new connection carries little, whatever the bandwidth
 constexpr std::chrono::seconds kEmptyWindowMax{5};

@@ -20,12 +20,12 @@ struct LinkLoad {
   size_t brokers = 1;                     // that the client copies from or to; they share its memory
   size_t partitions = 0;                  // that have more to carry now; each uses one connection at a time
   uint64_t bytes = 0;
-  // The time that the connections waited for the link while they had more to carry, added up. Waiting for memory, a
+  // The time that the connections waited for the network while they had more to carry, in sum. Waiting for memory, a
   // disk or a quota does not count.
   std::chrono::nanoseconds waited{};
   bool is_refused = false;  // an added connection has failed, while the first ones work
-  // Slow connections may have packet loss, or share a thin link. A client that fits its requests to their rate may try
-  // more of them, if each then gets this many bytes per second even from a thin link. 0: it tries none.
+  // Slow connections may have packet loss, or share a slow network. A client that fits requests to their rate may try
+  // more of them, if each then gets this many bytes per second even from a slow network. 0: it tries none.
   double trial_rate_min = 0;
 };
 
@@ -72,11 +72,11 @@ class LinkWidth {
   size_t connections_min_, connections_;
   std::optional<Window> window_;
   double rate_ = 0;                 // bytes per second in the last whole window
-  double rate_per_connection_ = 0;  // when the link was last the limit
+  double rate_per_connection_ = 0;  // when the network was last the limit
   bool is_limit_ = false;           // in the last whole window
   TimePoint next_step_at_, widens_from_, needed_at_;
   std::chrono::duration<double> sample_time_{};  // that a connection needs to show its rate
-  Window sample_;                                // of the present connections, while they waited for the link
+  Window sample_;                                // of the present connections, while they waited for the network
   std::optional<Trial> trial_;
   TimePoint tries_from_;
   int failed_trials_ = 0;  // in a row

@@ -42,7 +42,7 @@ std::chrono::milliseconds BrokerChannels::WaitOf(const FetchChannel& channel) co
   const std::chrono::milliseconds brief = TailWait(config.fetch_wait_max, config.fetch_bytes_min);
   if (consumer_.Now() < awaits_paused_until_) return brief;
   if (idle_ == nullptr || &channel != &first()) return config.fetch_wait_max;
-  // Over a long link, most records must still find a fetch that waits for them.
+  // With a far broker, most records must still find a fetch that waits for them.
   return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(2 * channel.round_trip()), brief,
                     config.fetch_wait_max);
 }

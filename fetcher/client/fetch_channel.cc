@@ -19,7 +19,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kPauseAfterError{100};
-// On a link so slow that each fetch is a long pause, most fetches must still bring new records.
+// On a network so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 5;
 // A partition's share of a response ends with a part of a batch, which is fetched again: at most a 32nd of it.
 constexpr int64_t kBatchesPerShareMin = 32, kWantedBatchesMin = 10, kTightBatchesMin = 2;

@@ -163,7 +163,7 @@ asio::awaitable<void> FetchLane::FinishFetch() {
 }
 
 bool FetchLane::MayWriteBeside(const Fetch& next) {
-  // Over a long link the disk has time to spare, and responses are too large to keep a third one.
+  // With a far leader the disk has time to spare, and responses are too large to keep a third one.
   if (kind_ != LaneKind::kBulk || LinkWidth::IsLong(leader_.round_trip())) return false;
   // Without topic ids any response may put all partitions in doubt: see TopicCheck.
   if (!partitions_.session().built_with_topic_ids()) return false;

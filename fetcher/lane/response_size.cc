@@ -29,7 +29,7 @@ ResponseSize::ResponseSize(int32_t start_bytes, int32_t max_bytes)
 void ResponseSize::OnResponse(int64_t record_bytes, TimePoint now) {
   const auto waited = std::max(began_at_ - waiting_since_, TimePoint::duration::zero());
   const auto round = now - std::exchange(responded_at_, now);
-  // A response that is not full waited for records, not for the link.
+  // A response that is not full waited for records, not for the network.
   const bool full = record_bytes >= int64_t{bytes_} / 4 * 3;
   rounds_with_waiting_ = full && waited * 100 > round * kPercentWaitingToGrow ? rounds_with_waiting_ + 1 : 0;
   if (rounds_with_waiting_ >= (waited >= kDistantWait ? 1 : kRoundsToGrow)) {

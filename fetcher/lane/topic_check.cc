@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t kProbesPerRequest = 500;
 constexpr int32_t kProbeWaitMs = 100;
-// On a link so slow that each fetch is a long pause, most responses must still be used.
+// On a network so slow that each fetch is a long pause, most responses must still be used.
 constexpr int kResponsesBetweenDoubts = 8;
 
 bool HasEpochGoneBack(const FollowedPartition& partition) {

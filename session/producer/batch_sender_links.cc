@@ -1,5 +1,5 @@
-// The part of BatchSender that fits its connections to a long link: how many there are, which partitions use which, and
-// how many bytes each has in flight.
+// The part of BatchSender that fits its connections to a far broker: how many there are, which partitions use which
+// and how many bytes each has in flight.
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
@@ -33,7 +33,7 @@ std::chrono::nanoseconds BatchSender::RoundTripTo(BrokerId broker) const {
 uint64_t BatchSender::BytesForRequest(const Broker& broker) const {
   const uint64_t allowed = request_bytes_max();
   if (!IsFar(broker)) return allowed;
-  // With two requests the link is busy while the broker appends one.
+  // With two requests the network is busy while the broker appends one.
   const std::vector<uint64_t>& in_flight = broker.request_bytes;
   if (in_flight.size() >= 2 && std::reduce(in_flight.begin(), in_flight.end()) >= broker.window_bytes) return 0;
   return std::min(allowed, broker.window_bytes / 2);
@@ -52,7 +52,7 @@ void BatchSender::CountResponse(Broker& broker, const Request& request) {
   Link& link = *links_.at(broker.id);
   link.load.round_trip = round_trip;
   link.load.bytes += request.bytes;
-  // A request that took much longer than a round trip has queued for the link.
+  // A request that took much longer than a round trip has queued for the network.
   const auto before = std::exchange(broker.responded_at, now);
   if (latency > 2 * round_trip && request.response.throttle_time_ms == 0)
     link.load.waited += now - std::max(before, request.sent_at);

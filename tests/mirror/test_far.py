@@ -1,4 +1,4 @@
-"""Copies over a link with a long round trip and small socket buffers. They count connections and batches, and no time."""
+"""Copies over a network with a long round trip and small socket buffers. They count connections and batches, and no time."""
 
 import json
 import os

@@ -11,7 +11,7 @@ namespace {
 
 class LinkWidthTest : public ::testing::Test {
  protected:
-  // Copies at most `offered` bytes per second over the link. Returns the connections at the end.
+  // Copies at most `offered` bytes per second over the network. Returns the connections at the end.
   size_t After(std::chrono::milliseconds duration, double offered = 1e12) {
     for (const auto end = now_ + duration; now_ < end;) {
       const size_t before = width_.connections(), used = std::min(before, partitions_);

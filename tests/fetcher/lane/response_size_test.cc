@@ -15,7 +15,7 @@ class ResponseSizeTest : public ::testing::Test {
     size_.OnFirstBytes(now_ + delay);
     size_.OnResponse(bytes, now_ += round);
   }
-  // The rate that full responses reach over a link with that delay.
+  // The rate that full responses reach over a network with that delay.
   int64_t RateAfter(milliseconds delay, int64_t bytes_per_ms, int rounds) {
     int64_t rate = 0;
     for (int i = 0; i < rounds; ++i) {
