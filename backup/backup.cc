@@ -229,12 +229,13 @@ void Backup::ReportTroubles() {
   partitions_explain_ = is_failing && (partitions_explain_ || any_has_trouble);
   if (restore_points.failing_for() >= kQuietTrouble && !partitions_explain_ &&
       !std::exchange(restore_points_are_reported_, true))
-    notice_(
-        {.kind = NoticeKind::kLeader,
-         .severity = NoticeSeverity::kWarning,
-         .text = absl::StrCat("no whole restore point: ", restore_points.last_failure().message(), "; trying again")});
+    notice_({.kind = NoticeKind::kLeader,
+             .severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("no complete restore point: ", restore_points.last_failure().message(),
+                                  "; trying again")});
   if (!is_failing && std::exchange(restore_points_are_reported_, false))
-    notice_({.kind = NoticeKind::kLeader, .text = "the backup gets whole restore points again", .ends_trouble = true});
+    notice_(
+        {.kind = NoticeKind::kLeader, .text = "the backup gets complete restore points again", .ends_trouble = true});
 }
 
 // Returns nullopt while a run with `until_caught_up` goes on. OK: the audit is due.
@@ -246,14 +247,14 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
       stored > passed ? &parts_->uploader.newest_restore_point()->summary : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
     const bool has_gap = !config_.accepts_gaps && (!parts_->source.loss().ok() || parts_->copier.totals().gaps > 0);
-    caught_up_ = has_gap || !recheck_.ok();  // these errors say that the newest restore point is whole
+    caught_up_ = has_gap || !recheck_.ok();  // these errors say that the newest restore point is complete
     if (has_gap && !parts_->source.loss().ok()) return parts_->source.loss();
     if (!has_gap)
       return Annotate(recheck_, absl::StrCat("the backup has caught up, but ",
                                              config_.rechecks ? "--recheck" : "--scrub", " failed"));
     return absl::OutOfRangeError(
-        "the source deleted records before they were copied; the newest restore point is whole. Back up more often, or "
-        "keep records longer at the source");
+        "the source deleted records before they were copied; the newest restore point is complete. Back up more often, "
+        "or keep records longer at the source");
   }
   if (newest != nullptr && stored - passed >= kTriesForCompleteRestorePoint)
     return absl::UnavailableError(newest->groups_are_old ? "the newest restore point lacks the offsets of groups"

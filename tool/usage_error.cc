@@ -110,7 +110,7 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error,
   const std::string word = extras.front().substr(0, extras.front().find('='));
   std::vector<std::string> known = FlagNames(*command);
   if (absl::c_linear_search(known, word))
-    return absl::StrCat("'", word, "' belongs behind '", absl::StripSuffix(path, " "), "': slipstream ", path, word,
+    return absl::StrCat("'", word, "' belongs after '", absl::StripSuffix(path, " "), "': slipstream ", path, word,
                         " ...", help);
   if (word == "-L") return "slipstream doctor --list lists a cluster's topics and groups";
   if (const std::string with = command == &app ? SubcommandsWith(word, app) : ""; !with.empty())

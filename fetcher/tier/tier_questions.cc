@@ -37,7 +37,7 @@ asio::awaitable<absl::StatusOr<TierAnswer>> AskTieredLeader(LeaderEndpoint& endp
     const absl::StatusOr<std::optional<OffsetAnswer>> said =
         co_await endpoint.ListOffset(partition, current_leader_epoch, question.timestamp);
     if (!said.ok()) co_return said.status();
-    if (!said->has_value()) co_return Refused(question.name, KafkaError::kNone, "left out of the answer");
+    if (!said->has_value()) co_return Refused(question.name, KafkaError::kNone, "left out of the response");
     if ((*said)->error != KafkaError::kNone) co_return Refused(question.name, (*said)->error);
     if ((*said)->offset < Offset{0}) co_return Refused(question.name, KafkaError::kNone, "the leader cannot tell");
     leader.*question.field = (*said)->offset;
@@ -52,7 +52,7 @@ asio::awaitable<absl::StatusOr<TierAnswer>> AskTieredLeader(LeaderEndpoint& endp
     const absl::StatusOr<std::vector<EpochAnswer>> said = co_await endpoint.OffsetsForLeaderEpoch(std::move(queries));
     if (!said.ok()) co_return said.status();
     const auto ours = std::ranges::find(*said, partition, &EpochAnswer::partition);
-    if (ours == said->end()) co_return Refused(kQuestion, KafkaError::kNone, "left out of the answer");
+    if (ours == said->end()) co_return Refused(kQuestion, KafkaError::kNone, "left out of the response");
     if (ours->error != KafkaError::kNone) co_return Refused(kQuestion, ours->error);
     earlier = ours->end;
   }

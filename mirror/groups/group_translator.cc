@@ -184,7 +184,7 @@ asio::awaitable<absl::Status> GroupTranslator::Search(const std::string& group, 
     partition = find_running();
     if (partition == nullptr) co_return absl::OkStatus();
     if (partition->offsets.generation() != generation)
-      co_return absl::UnavailableError("its copy has continued at another position");
+      co_return absl::UnavailableError("its copy has continued at another offset");
   }
   found_[group][offset.name] = {place, generation};
   translated.commits.push_back(CommitAt(*partition, *offset.committed, source, place.target, place.highest));

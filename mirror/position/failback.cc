@@ -108,7 +108,7 @@ asio::awaitable<absl::StatusOr<KeptRecords>> Failback::Keep(TopicPartition sourc
     co_return Restate(
         kept.status(), absl::StatusCode::kFailedPrecondition,
         absl::StrCat("the records that were never copied cannot be kept in a file: ", kept.status().message(),
-                     "; they are still in the target's log, and nothing is copied behind them; solve that, or name ",
+                     "; they are still in the target's log, and nothing is copied after them; solve that, or name ",
                      "another directory with --uncopied-dir"));
   if (!kept.ok()) ReportWait(source, kept.status());
   if (!kept.ok()) co_return kept.status();

@@ -186,7 +186,8 @@ absl::StatusOr<PositionChoice> ChoosePosition(const PositionEvidence& evidence) 
   const bool is_certain = position.question == OpenQuestion::kNone && !position.has_gap &&
                           !(position.is_empty && position.target_end > Offset{0});
   if (!is_certain && !evidence.are_checkpoints_read && !choice.follows_checkpoint)
-    return absl::UnavailableError("the target's checkpoints cannot be read, and the records do not tell the position");
+    return absl::UnavailableError(
+        "the target's checkpoints cannot be read, and the records do not show where to resume");
   if (position.is_empty && evidence.answers.CannotTellWhereToBegin())
     return absl::FailedPreconditionError(
         "--start-at needs checkpoints in the target, which refuses them; name the topic, as in --start-at 'TOPIC=end', "

@@ -75,7 +75,7 @@ class RangeWriter {
       if (at > before) continue;
       if ((*data)->last_stable_offset >= Offset{0} && (*data)->last_stable_offset < range_.end)
         co_return absl::UnavailableError(absl::StrCat("a transaction is still open in ", range_.partition.ToString(),
-                                                      ", behind the last copied record"));
+                                                      ", after the last copied record"));
       break;  // the rest has been compacted away
     }
     const absl::Status durable = co_await Finish();

@@ -80,10 +80,10 @@ TEST_F(UsageTest, HelpForAnUnknownSubcommandIsAnError) {
 // The flag exists, so the error must not call it unknown and then suggest the same flag.
 TEST_F(UsageTest, AFlagInTheWrongPlaceIsToldItsPlace) {
   ExpectUsageError(ErrorOf({"--topic", "t", "follow", "--log-dir", dir_.path()}),
-                   {"'--topic' belongs behind 'follow': slipstream follow --topic ..."});
-  ExpectUsageError(ErrorOf({"--topic=t", "config", "follow"}), {"'--topic' belongs behind 'config follow'"});
+                   {"'--topic' belongs after 'follow': slipstream follow --topic ..."});
+  ExpectUsageError(ErrorOf({"--topic=t", "config", "follow"}), {"'--topic' belongs after 'config follow'"});
   ExpectUsageError(ErrorOf({"mirror", "--target-config", "x", "--without-source", "promote"}),
-                   {"'--without-source' belongs behind 'mirror promote'"});
+                   {"'--without-source' belongs after 'mirror promote'"});
   ExpectUsageError(ErrorOf({"--topic", "t"}), {"the subcommand comes first; '--topic' is a flag of follow, mirror"});
   ExpectUsageError(ErrorOf({"promote"}), {"write slipstream mirror promote"});
 }

@@ -151,11 +151,12 @@ absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
   std::string earlier;
   for (const RestorePointSummary& restore_point : history.restore_points)
     if (restore_point.entry < plan.summary.entry && restore_point.partitions_lacking == 0)
-      earlier =
-          absl::StrCat(", or choose the last whole restore point: --at '", FormatPointInTime(restore_point.time), "'");
-  return WithExitCode(absl::OutOfRangeError(absl::StrCat(
-                          "this restore point lacks records; add --accept-gaps to restore what is there", earlier)),
-                      ExitCode::kGap);
+      earlier = absl::StrCat(", or choose the last complete restore point: --at '",
+                             FormatPointInTime(restore_point.time), "'");
+  return WithExitCode(
+      absl::OutOfRangeError(
+          absl::StrCat("this restore point lacks records; add --accept-gaps to restore the intact records", earlier)),
+      ExitCode::kGap);
 }
 
 // With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other topics.

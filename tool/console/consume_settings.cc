@@ -61,7 +61,7 @@ PropertyTable FormatterProperties(RecordFormat& lines) {
   table.AddBool("print.key", "print its key", lines.print_key);
   table.AddBool("print.value", "print its value", lines.print_value);
   AddSeparator(table, "key.separator", "text between these; by default a tab", lines.key_separator);
-  AddSeparator(table, "line.separator", "text behind a record; by default a line end", lines.line_separator);
+  AddSeparator(table, "line.separator", "text after a record; by default a line end", lines.line_separator);
   table.AddText("headers.separator", "text between two headers", lines.headers_separator).Holds(ValueKind::kVerbatim);
   table.AddText("null.literal", "text for a null key or value", lines.null_literal).Holds(ValueKind::kVerbatim);
   return table;

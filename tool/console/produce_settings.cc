@@ -200,7 +200,7 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
       ->needs(command.get_option("--from-log-dir"));
   command.add_flag(
       "--skip-open-transactions", flags.skips_open_transactions,
-      "leave out transactions that have no end in the log dir, and write what is behind them: for a log dir "
+      "leave out transactions that have no end in the log dir, and write the records after them: for a log dir "
       "that gets no more records");
   AddListFlag(command, "--property,--reader-property", flags.reader_properties,
               "KEY=VALUE: how lines are read; --help-all lists the keys");

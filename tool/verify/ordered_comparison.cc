@@ -171,7 +171,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> OrderedComparison::Ru
   }
   if (const int64_t waiting = a.held_back(); waiting > 0) {
     if (waiting > lag_max_.value_or(waiting))
-      co_return Difference{in_a, a.end(), "open transaction", absl::StrCat("has ", waiting, " offsets behind it"),
+      co_return Difference{in_a, a.end(), "open transaction", absl::StrCat("has ", waiting, " offsets after it"),
                            absl::StrCat("ends at ", b.end().value)};
     findings_.behind.push_back({.in_a = false, .end = b.end(), .lag = waiting});
   }
