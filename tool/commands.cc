@@ -163,6 +163,7 @@ constexpr char kConsumeExamples[] =
     "print.key=true\n\n";
 constexpr char kDoctorExamples[] =
     "Examples:\n"
+    "  slipstream doctor --list --bootstrap-server broker1:9092\n"
     "  slipstream doctor --bootstrap-server broker1:9092 --topic 'orders.*' --log-dir /data/copy\n"
     "  slipstream doctor --source east1:9092 --target west1:9092 --topic 'orders.*' --group '.*'\n"
     "  slipstream doctor --config copy.properties\n";
@@ -358,7 +359,7 @@ void AddFileCommands(CLI::App& app, CommandLine& chosen) {
 
 void AddSettingsCommands(CLI::App& app, CommandLine& chosen) {
   AddCommand<DoctorFlags>(app, chosen,
-                          {"doctor", "check the system, the disk and the connection to a cluster, or plan a migration",
+                          {"doctor", "list topics and groups, check the system and a cluster, or plan a migration",
                            kDoctorExamples, AddDoctorFlags, RunDoctor, kAlways});
 
   app.add_subcommand("settings", "list every setting with its default and accepted values, as Markdown")

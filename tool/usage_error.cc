@@ -15,9 +15,10 @@
 namespace slipstream {
 namespace {
 
-// Flags of kcat and rpk, and ours for the same job.
+// Flags of kcat and rpk, and ours for the same job. The first one that fits is suggested.
 struct ForeignFlag {
   absl::string_view theirs, ours, value = {};
+  absl::string_view only_for = {};  // a subcommand; empty: all that have `ours`
 };
 constexpr ForeignFlag kForeignFlags[] = {{"--json", "--format", " json"},
                                          {"-J", "--format", " json"},
@@ -25,6 +26,7 @@ constexpr ForeignFlag kForeignFlags[] = {{"--json", "--format", " json"},
                                          {"-p", "--partition"},
                                          {"-c", "--max-messages"},
                                          {"--num", "--max-messages"},
+                                         {"-F", "--source-config", "", "mirror"},
                                          {"-F", "--config"},
                                          {"--brokers", "--bootstrap-server"},
                                          {"--brokers", "--source"}};
@@ -115,8 +117,8 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error,
   if (word == "-L") return "slipstream doctor --list lists a cluster's topics and groups";
   if (const std::string with = command == &app ? SubcommandsWith(word, app) : ""; !with.empty())
     return absl::StrCat("the subcommand comes first; '", word, "' is a flag of ", with, help);
-  for (const auto& [theirs, ours, value] : kForeignFlags)
-    if (word == theirs && absl::c_linear_search(known, ours))
+  for (const auto& [theirs, ours, value, only_for] : kForeignFlags)
+    if (word == theirs && absl::StrContains(path, only_for) && absl::c_linear_search(known, ours))
       return absl::StrCat("unknown argument '", word, "'", DidYouMean(absl::StrCat(ours, value)), help);
   for (std::string& name : SubcommandNames(*command)) known.push_back(std::move(name));
   return absl::StrCat("unknown argument '", word, "'", DidYouMean(MeantName(word, known)), help);

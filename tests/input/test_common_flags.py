@@ -81,6 +81,10 @@ class AllSubcommandsTest(unittest.TestCase):
             self.assertEqual(set(re.findall(r"^  (?:-\w,)?(--[\w.-]+)", whole, re.MULTILINE)) - named - {"--help"}, set(), command)
         self.assertIn("\n  replica.fetch.max.bytes\n", self.help_all["follow",])
 
+    def test_help_shows_how_to_list_topics_and_groups(self):
+        self.assertRegex(run("--help").stdout, r"(?m)^  doctor +list topics and groups")
+        self.assertIn("\n  slipstream doctor --list ", run("doctor", "--help").stdout)
+
     def test_the_values_arrive(self):
         for words, line in ((("follow", "--source=127.0.0.1:1"), "bootstrap.servers = 127.0.0.1:1"),
                             (("follow", "-t", "-b"), "topics = -b"),
@@ -120,6 +124,10 @@ class FlagsWorkTest(WithLeadersTestCase):
         for theirs, ours in {"-o": "--offset", "-p": "--partition", "-c": "--max-messages", "-F": "--config", "--brokers": "--bootstrap-server",
                              "-L": "doctor --list"}.items():
             self.assert_one_line(EXIT_USAGE, [ours], "consume", "-t", "orders", theirs, "1")
+        self.assert_one_line(EXIT_USAGE, ["'--source-config'"], "mirror", "-F", "client.properties")
+        self.assert_one_line(EXIT_USAGE, ["'--config'"], "verify", "a", "b", "-F")
+        self.assert_one_line(EXIT_USAGE, ["--group needs --source and --target"], "doctor", "-b", self.source, "--group", "billing")
+        self.assert_one_line(EXIT_USAGE, ["--group", "'('"], "doctor", "--list", "-b", self.source, "--group", "(")
         self.assert_one_line(EXIT_USAGE, ["never stops at a gap"], "backup", "--on-gap", "stop")
         self.assert_one_line(EXIT_USAGE, ["as a setting into the file"], "mirror", "--config", "flow.properties", "--source", "127.0.0.1:1")
 

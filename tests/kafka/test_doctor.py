@@ -59,6 +59,9 @@ class DoctorTest(KafkaTestCase):
                           {"type": "group", "time": mock.ANY, "group": "billing", "partitions": 1, "lag": 6}])
         self.assertRegex(self.check(EXIT_DONE, "doctor", "-L", "-b", self.cluster.bootstrap).stdout,
                          r"(?s)topic +1 +10 [^\n]* free\n.* named\n.*group +1 +6 +billing\n")
+        for pattern, groups in {"bill.*": ["billing"], "shipping": []}.items():
+            listed = self.check(EXIT_DONE, "doctor", "--list", "-b", self.cluster.bootstrap, "--group", pattern).stdout
+            self.assertEqual(re.findall(r"(?m)^group .* (\S+)$", listed), groups)
 
     def lead(self, name, *flags):
         return self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]

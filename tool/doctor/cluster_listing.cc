@@ -42,7 +42,8 @@ struct KnownSum {
 };
 
 asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientConfig& client, Admin& admin,
-                                          const std::vector<std::string>& topics, ClusterContents& contents) {
+                                          const std::vector<std::string>& topics, const TopicPatterns& groups,
+                                          ClusterContents& contents) {
   std::vector<TopicPartition> partitions;
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   for (const std::string& topic : topics)
@@ -51,8 +52,8 @@ asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientC
       by_leader[partition.leader].push_back(partitions.back());
     }
   // Groups first, so that no offset is after its end.
-  const Admin::GroupFilter all = [](const ListedGroup&) { return true; };
-  contents.groups = co_await admin.ReadGroups(all, std::set<std::string>());
+  const Admin::GroupFilter is_chosen = [&groups](const ListedGroup& group) { return groups.Matches(group.group_id); };
+  contents.groups = co_await admin.ReadGroups(is_chosen, std::set<std::string>());
   PartitionReader reader(checkup.io(), client, checkup.metadata(), "cluster");
   contents.starts = co_await reader.StartsOf(partitions);
   contents.ends = co_await reader.EndsOf(partitions);
@@ -119,7 +120,8 @@ void PrintListedGroups(ClusterContents& contents, bool json) {
 
 }  // namespace
 
-absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, bool json) {
+absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, const TopicPatterns& groups,
+                         bool json) {
   absl::Status failure;
   const ReportFinding report = ReportTroubles(failure);
   ClusterCheckup checkup(config, report, ClusterUse::kAny);
@@ -129,8 +131,8 @@ absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, 
   }
   const std::vector<std::string> topics = ChooseTopics(checkup, choice);
   ClusterContents contents;
-  const absl::Status asked =
-      checkup.AskAdmin([&](Admin& admin) { return AskContents(checkup, config.client, admin, topics, contents); });
+  const absl::Status asked = checkup.AskAdmin(
+      [&](Admin& admin) { return AskContents(checkup, config.client, admin, topics, groups, contents); });
   if (!json) PrintTo(stdout, "{:>16} {:>14} {:>10}\n", "partitions", "offsets", "size");
   for (const std::string& topic : topics)
     failure.Update(PrintListedTopic(topic, checkup.metadata().topics.at(topic), contents, json));

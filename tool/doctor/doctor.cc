@@ -101,11 +101,19 @@ absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string
                                  " is the file of a mirror, which says itself what to check: remove one of the two"));
 }
 
-absl::Status RefuseFlagsOfMirror(MirrorFlags flags) {
+absl::Status RefuseFlagsOfMirror(MirrorFlags flags, bool is_listing) {
   flags.given.erase("--exclude");
+  if (is_listing) flags.given.erase("--group");
   if (flags.given.empty() && flags.target_config.empty()) return absl::OkStatus();
   return UsageError(absl::StrCat(flags.given.empty() ? "--target-config" : flags.given.begin()->first,
                                  " needs --source and --target, or the file of a mirror"));
+}
+
+// Returns the patterns of --group; without that flag, one that matches all groups.
+absl::StatusOr<TopicPatterns> ParseGroupsToList(const GivenFlags& given) {
+  const auto found = given.find("--group");
+  if (found == given.end()) return TopicPatterns::Parse({".*"});
+  return BlameFlag("--group", TopicPatterns::Parse(found->second));
 }
 
 // Adds the flags of `mirror` that change its plan. Returns those that its file replaces.
@@ -130,6 +138,8 @@ std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
   command.get_option("--source")->description("same as --bootstrap-server");
   command.get_option("--target")->description("HOST:PORT of one or more brokers: plans a mirror to this cluster");
   command.get_option("--target-config")->description("file that says how to connect to the target");
+  command.get_option("--group")->description(
+      "groups to list, or whose offsets the mirror copies; written as for --topic; may be repeated");
   command.get_option("--replication-factor")->description("replication factor of new topics at the target");
   return replaced;
 }
@@ -206,14 +216,17 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
     SLIP_RETURN_IF_ERROR(RefuseFlagsOfFollow(options, mirror.config));
     return CheckMirrors(mirror, flags.format);
   }
-  SLIP_RETURN_IF_ERROR(RefuseFlagsOfMirror(mirror));
+  SLIP_RETURN_IF_ERROR(RefuseFlagsOfMirror(mirror, flags.list));
   FollowSettings settings;
   absl::Status read = RefuseSecretFlags(options.properties);
   if (const WipeFreedMemory wipe; read.ok()) read = ReadSomeSettings(options, settings);
   if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
   if (flags.list && settings.follow.bootstrap.empty()) return UsageError("--list needs --bootstrap-server");
-  if (flags.list) return ListCluster(settings.follow, TopicChoiceOf(settings), flags.format == "json");
+  if (flags.list) {
+    SLIP_ASSIGN_OR_RETURN(const TopicPatterns groups, ParseGroupsToList(mirror.given));
+    return ListCluster(settings.follow, TopicChoiceOf(settings), groups, flags.format == "json");
+  }
 
   DoctorReport report(flags.format);
   const ReportFinding add = [&report](const Finding& finding) { report.Add(finding); };
