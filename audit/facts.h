@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "audit/copy_note.h"
+#include "audit/expected_copy.h"
 #include "log/topic_partition.h"
 #include "log/uuid.h"
 

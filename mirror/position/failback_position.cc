@@ -5,7 +5,7 @@
 
 #include "fetcher/client/committed_batches.h"
 #include "log/status.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "mirror/position/repair_header.h"
 
 namespace slipstream {

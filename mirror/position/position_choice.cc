@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "log/status.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 
 namespace slipstream {
 namespace {

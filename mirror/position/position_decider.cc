@@ -8,8 +8,8 @@
 #include "fetcher/client/same_topic.h"
 #include "log/check.h"
 #include "log/status.h"
-#include "mirror/position/noted_position.h"
 #include "mirror/position/open_question.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "mirror/position/position_finder.h"
 #include "mirror/position/repair_header.h"
 

@@ -8,7 +8,7 @@
 
 #include "mirror/position/checkpoint_keeper.h"
 #include "mirror/position/failback.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "mirror/position/position_choice.h"
 #include "mirror/topics/copy_evidence.h"
 

@@ -17,7 +17,7 @@ namespace slipstream {
 enum class PositionFinding : uint8_t {
   kNone,
   kFailback,      // the checkpoints of a mirror in the other direction: see failback_position.h
-  kNoted,         // the checkpoint of a mirror in this direction: see noted_position.h
+  kNoted,         // the checkpoint of a mirror in this direction: see position_by_checkpoint.h
   kSameOffsets,   // batches at equal offsets: see same_offsets.h
   kRepaired,      // the tombstones of a repair: see repair_header.h
   kCompared,      // equal records: see position_finder.h

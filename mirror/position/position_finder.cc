@@ -11,7 +11,7 @@
 #include "fetcher/client/record_fingerprint.h"
 #include "log/check.h"
 #include "log/status.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "mirror/position/record_stretch.h"
 
 namespace slipstream {

@@ -1,4 +1,5 @@
-// Compares the records of two logs, where no checkpoint says how their offsets belong together: see noted_position.h.
+// Compares the records of two logs, where no checkpoint says how their offsets belong together: see
+// position_by_checkpoint.h.
 #pragma once
 
 #include <absl/status/statusor.h>

@@ -12,7 +12,7 @@
 #include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
 #include "mirror/groups/target_place.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
 

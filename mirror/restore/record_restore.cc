@@ -6,7 +6,7 @@
 
 #include "log/status.h"
 #include "log/trouble.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {

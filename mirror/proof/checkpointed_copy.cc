@@ -1,4 +1,4 @@
-#include "mirror/proof/noted_copy.h"
+#include "mirror/proof/checkpointed_copy.h"
 
 #include <algorithm>
 #include <map>
@@ -13,7 +13,7 @@
 #include "log/status.h"
 #include "mirror/position/checkpoint_store.h"
 #include "mirror/position/key_mark_group.h"
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 #include "mirror/proof/asked_copy.h"
 #include "mirror/proof/group_places.h"
 #include "mirror/proof/record_searches.h"

@@ -1,4 +1,4 @@
-#include "audit/copy_note.h"
+#include "audit/expected_copy.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "mirror/position/noted_position.h"
+#include "mirror/position/position_by_checkpoint.h"
 
 #include <absl/strings/str_cat.h>
 
