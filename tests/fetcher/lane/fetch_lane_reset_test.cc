@@ -32,7 +32,7 @@ TEST_F(FetchLaneResetTest, Ft40_Rel16_Pf24_AShorterLeaderMeansACutToItsEnd) {
 }
 
 // The offset queries of all partitions go out together. One by one, the last of a thousand partitions of a first copy
-// would begin minutes later on a slow link.
+// would begin minutes later on a slow network.
 TEST_F(FetchLaneResetTest, Ft40_LogsThatBeginLaterAtTheLeaderAreBegunAgainTogether) {
   StartWith({kP0, kP1, kP2});
   LeaderHas(40, 90);
