@@ -55,9 +55,10 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> misses, patterns.FindMisses(names.offered));
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> explained, patterns.ExplainMisses(names));
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHidden(cluster, misses));
+  const char* const lead_in = names.offered.empty() ? ". The cluster may be empty. If it has ACLs, " : "; ";
   for (size_t i = 0; i < misses.size(); ++i)
     if (std::ranges::find(hidden, misses[i]) == hidden.end())
-      checkup.Warn("topics", explained[i], "; topics that this client may not describe do not show: ",
+      checkup.Warn("topics", explained[i], lead_in, "topics that this client may not describe do not show: ",
                    HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}));
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
                            patterns.ExplainExclusions(names.offered, choice.exclude, "topic"));
