@@ -92,6 +92,7 @@ absl::StatusOr<RestoreResult> Restore(FileIo& io, ObjectStore& store, const Rest
   }
   LimitOffsets(ends, groups);
   result.groups = groups.size();
+  for (const auto& [group, offsets] : groups) result.group_names.push_back(group);
   if (logs == nullptr) return result;
   SLIP_ASSIGN_OR_RETURN(result.audit, logs->Finish(std::move(groups), ends));
   return result;

@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "audit/audit_report.h"
 #include "backup/restore_plan.h"
@@ -33,6 +35,7 @@ struct RestoreResult {
   uint64_t kept_bytes = 0;               // that earlier runs have written; `bytes` and `records` leave them out
   int64_t committed = 0, aborted = 0;    // transactions of a partition that were open at the restore point
   bool transactions_are_unsure = false;  // there are some, but the backup lacks __transaction_state
+  std::vector<std::string> group_names;  // of those that `groups` counts
   std::optional<AuditReport> audit;      // of a log dir; unless it holds, the log dir is still marked as unfinished
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "mirror/groups/group_rules.h"
+#include "mirror/groups/missed_groups.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {
@@ -54,6 +55,7 @@ asio::awaitable<absl::Status> SourceGroups::ReadAll(const Sink& sink) {
   if (incomplete.ok()) {
     expected_ = std::move(found);
     ReportExclusions(listed);
+    ReportMisses(listed);
   } else {
     expected_.merge(found);
   }
@@ -87,6 +89,16 @@ void SourceGroups::ReportExclusions(const std::vector<std::string>& listed) {
   for (const std::string& sentence : *sentences)
     if (exclusions_.insert(sentence).second)
       notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat("source: ", sentence)});
+}
+
+void SourceGroups::ReportMisses(const std::vector<std::string>& listed) {
+  // ReportNoGroups warns if all patterns miss. A file may have patterns for the groups of another flow.
+  if (!has_found_any_ || !config_.mirror_maker.source.empty() || std::exchange(has_sought_misses_, true)) return;
+  std::vector<std::string> known = config_.groups.LiteralNames();  // the audit names those that are missing
+  known.insert(known.end(), listed.begin(), listed.end());
+  known.insert(known.end(), expected_.begin(), expected_.end());
+  for (const std::string& sentence : ExplainMissedGroups(config_.groups, known, "at the source"))
+    notice_({.severity = NoticeSeverity::kWarning, .text = sentence});
 }
 
 void SourceGroups::ReportShareGroup(const std::string& group) {

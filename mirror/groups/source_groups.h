@@ -43,6 +43,8 @@ class SourceGroups {
   void ReportShareGroup(const std::string& group);
   // Warns once of each pattern whose groups are all excluded.
   void ReportExclusions(const std::vector<std::string>& listed);
+  // Warns of each pattern that matches no group, in the first pass that finds groups.
+  void ReportMisses(const std::vector<std::string>& listed);
 
   asio::io_context& io_;
   const MirrorConfig& config_;
@@ -54,6 +56,7 @@ class SourceGroups {
   std::set<std::string> exclusions_;     // as reported
   std::optional<size_t> listed_groups_;  // when they were last looked for
   bool has_found_any_ = false;
+  bool has_sought_misses_ = false;
   bool lacks_groups_ = false;  // as reported
 };
 

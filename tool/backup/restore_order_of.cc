@@ -4,10 +4,12 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "backup/read/coordinator_state.h"
 #include "log/status.h"
+#include "mirror/groups/missed_groups.h"
 #include "mirror/position/checkpoint_store.h"
 #include "settings/printable.h"
 #include "tool/backup/planned_restore.h"
@@ -75,7 +77,6 @@ absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, con
   SLIP_ASSIGN_OR_RETURN(OffsetsByGroup all, ReadGroups(store, plan, ledger));
   SLIP_ASSIGN_OR_RETURN(const OffsetsByGroup groups, ChooseGroups(std::move(all), plan, *TopicPatterns::Parse({".*"})));
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns wanted, ParsePatternFlag("--group", flags.groups));
-  bool has_chosen = false;
   for (const auto& [group, offsets] : groups) {
     if (absl::StartsWith(group, kMirrorGroups)) continue;  // their checkpoints are about the old offsets
     SLIP_ASSIGN_OR_RETURN(const bool matches, wanted.Matches(group));
@@ -85,12 +86,24 @@ absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, con
       const bool keeps_name = topic->second.target == partition.topic;
       const bool is_chosen = matches && !flags.no_groups && (keeps_name || !flags.groups.empty());
       order.commits[partition].push_back({group, committed.offset, committed.metadata, is_chosen});
-      has_chosen |= is_chosen;
     }
   }
-  if (!flags.groups.empty() && !has_chosen)
-    PrintTrouble("no group that matches --group had offsets in these partitions");
   return absl::OkStatus();
+}
+
+void WarnOfMissedGroups(const RestoreFlags& flags, const std::vector<std::string>& restored) {
+  const absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(flags.groups);
+  if (!patterns.ok()) return;
+  for (const std::string& sentence : ExplainMissedGroups(*patterns, restored, "in these partitions"))
+    PrintTrouble(sentence);
+}
+
+std::vector<std::string> ListChosenGroups(const RestoreOrder& order) {
+  std::set<std::string> chosen;
+  for (const auto& [partition, commits] : order.commits)
+    for (const RestoredCommit& commit : commits)
+      if (commit.is_chosen) chosen.insert(commit.group);
+  return {chosen.begin(), chosen.end()};
 }
 
 }  // namespace slipstream

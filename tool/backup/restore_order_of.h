@@ -3,6 +3,9 @@
 
 #include <absl/status/statusor.h>
 
+#include <string>
+#include <vector>
+
 #include "backup/read/transaction_ledger.h"
 #include "backup/restore_plan.h"
 #include "mirror/restore/restore_order.h"
@@ -20,5 +23,11 @@ void AddPlannedTopics(const RestorePlan& plan, const MirroredTopics& renamed, Re
 // code. REQUIRES: the order has its topics.
 absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, const RestoreFlags& flags,
                                 TransactionLedger& ledger, RestoreOrder& order);
+
+// Returns the groups whose offsets the order sets.
+std::vector<std::string> ListChosenGroups(const RestoreOrder& order);
+
+// Warns of each pattern of --group that matches none of the restored groups.
+void WarnOfMissedGroups(const RestoreFlags& flags, const std::vector<std::string>& restored);
 
 }  // namespace slipstream

@@ -207,6 +207,7 @@ class ClusterRestoreRun {
     TransactionLedger ledger;
     SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddRestoredCommits(*backup_.store, planned.plan, flags_, ledger, order),
                                                ExitCode::kCannotStart));
+    WarnOfMissedGroups(flags_, ListChosenGroups(order));
     RestorePointSource whole(*backup_.store, planned.plan, ledger, TakeMemoryForDownloads(config_.limits));
     RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate);
     ClusterRestore restore(io_, config_, target_, order, source);

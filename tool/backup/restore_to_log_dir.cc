@@ -11,6 +11,7 @@
 #include "settings/time/point_in_time.h"
 #include "throttle/byte_rate_limit.h"
 #include "tool/backup/planned_restore.h"
+#include "tool/backup/restore_order_of.h"
 #include "tool/output/amounts.h"
 #include "tool/output/copy_figures.h"
 #include "tool/output/json_line.h"
@@ -60,8 +61,7 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
     PrintTrouble(
         "the backup lacks __transaction_state, so a transaction that ended while the restore point was taken may be "
         "there in part");
-  if (!flags.groups.empty() && result.groups == 0)
-    PrintTrouble("no group that matches --group had offsets in these partitions");
+  WarnOfMissedGroups(flags, result.group_names);
   const char* const outcome = flags.check ? "checked" : "restored";
   const CopyTotals totals{result.bytes, result.records, restore.partitions(), seconds, CpuSeconds()};
   if (flags.backup.format == "json") {

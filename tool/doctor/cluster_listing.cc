@@ -13,6 +13,7 @@
 
 #include "fetcher/client/partition_reader.h"
 #include "log/status.h"
+#include "mirror/groups/missed_groups.h"
 #include "session/admin/ask_at_once.h"
 #include "settings/printable.h"
 #include "tool/output/amounts.h"
@@ -95,7 +96,9 @@ absl::Status PrintListedTopic(const std::string& name, const TopicMetadata& topi
   return failure;
 }
 
-void PrintListedGroups(ClusterContents& contents, bool json) {
+// Returns the groups that it has printed.
+std::vector<std::string> PrintListedGroups(ClusterContents& contents, bool json) {
+  std::vector<std::string> printed;
   std::ranges::sort(contents.groups.groups, {}, &FetchedOffsetsOfGroup::group_id);
   bool has_head = json;
   for (const FetchedOffsetsOfGroup& group : contents.groups.groups) {
@@ -110,12 +113,14 @@ void PrintListedGroups(ClusterContents& contents, bool json) {
                                  : std::nullopt);
       }
     if (partitions == 0) continue;
+    printed.push_back(group.group_id);
     if (!std::exchange(has_head, true)) PrintTo(stdout, "\n{:>16} {:>14}\n", "partitions", "lag");
     if (json)
       PrintJsonLine({{"type", "group"}, {"group", group.group_id}, {"partitions", partitions}, {"lag", lag.AsJson()}});
     else
       PrintTo(stdout, "group {:>10} {:>14}  {}\n", partitions, lag.AsText(), Printable(group.group_id));
   }
+  return printed;
 }
 
 }  // namespace
@@ -136,7 +141,9 @@ absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, 
   if (!json) PrintTo(stdout, "{:>16} {:>14} {:>10}\n", "partitions", "offsets", "size");
   for (const std::string& topic : topics)
     failure.Update(PrintListedTopic(topic, checkup.metadata().topics.at(topic), contents, json));
-  PrintListedGroups(contents, json);
+  const std::vector<std::string> printed = PrintListedGroups(contents, json);
+  if (asked.ok() && !groups.MatchesAll())
+    for (const std::string& sentence : ExplainMissedGroups(groups, printed, "in these topics")) PrintTrouble(sentence);
   failure.Update(Annotate(asked, "groups are missing from the list"));
   return failure;
 }

@@ -11,6 +11,7 @@
 
 #include "log/status.h"
 #include "mirror/groups/group_rules.h"
+#include "mirror/groups/missed_groups.h"
 #include "mirror/plan/advice.h"
 #include "mirror/plan/migration_plan.h"
 #include "mirror/plan/target_trial.h"
@@ -179,10 +180,21 @@ class MirrorCheckup {
       co_return listed.incomplete;
     });
     if (!asked.ok()) ReportSilence(source_, "consumer groups", asked);
+    if (asked.ok()) CheckGroupPatterns(groups);
     const std::vector<std::string> refused = CheckCopiedGroups(groups);
     std::erase_if(groups,
                   [&](const ListedGroup& group) { return std::ranges::binary_search(refused, group.group_id); });
     PlanGroups(std::move(groups), config_, of_source_);
+  }
+
+  void CheckGroupPatterns(const std::vector<ListedGroup>& groups) {
+    // A file may have patterns for the groups of another flow.
+    if (config_.groups.MatchesAll() || !config_.mirror_maker.source.empty()) return;
+    std::vector<std::string> ids;
+    for (const ListedGroup& group : groups)
+      if (MayBeCopied(group)) ids.push_back(group.group_id);
+    for (const std::string& sentence : ExplainMissedGroups(config_.groups, ids, "at the source"))
+      source_.Warn("consumer groups", sentence);
   }
 
   // Returns the groups whose offsets the target would refuse, sorted.

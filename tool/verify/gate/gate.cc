@@ -14,6 +14,7 @@
 #include "audit/audit_report.h"
 #include "audit/judge.h"
 #include "log/status.h"
+#include "mirror/groups/missed_groups.h"
 #include "settings/printable.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"
@@ -179,6 +180,17 @@ void MarkLostRecords(const AuditFacts& facts, AuditReport& report) {
     if (item.cause == Cause::kCopyUnknown && lost.contains({item.name, item.partition})) item.cause = Cause::kEndLost;
 }
 
+// A plain name that A lacks may be among the facts. Then its item says so.
+void WarnOfUncheckedPatterns(const VerifyOrder& order, const AuditFacts& facts) {
+  const absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(order.options.groups);
+  if (!patterns.ok() || !facts.topics_listed.ok() || !facts.groups_listed.ok()) return;
+  std::vector<std::string> checked;
+  checked.reserve(facts.groups.size());
+  for (const GroupFacts& group : facts.groups) checked.push_back(group.name);
+  for (const std::string& sentence : ExplainMissedGroups(*patterns, checked, "of these topics in A"))
+    PrintTrouble(sentence);
+}
+
 AuditReport JudgeGateFacts(const VerifyOrder& order, const GateFacts& gathered) {
   AuditReport report;
   const Cause of_copy =
@@ -190,9 +202,7 @@ AuditReport JudgeGateFacts(const VerifyOrder& order, const GateFacts& gathered) 
   report = Judge(gathered.facts);
   if (order.b.brokers.empty()) MarkLostRecords(gathered.facts, report);
   MarkGroupsWithoutCheckpoints(gathered.facts, order.names, report);
-  if (gathered.facts.groups.empty() && !order.options.groups.empty() && gathered.facts.groups_listed.ok())
-    PrintTrouble(absl::StrCat("no group that matches '", absl::StrJoin(order.options.groups, ","),
-                              "' has offsets of these topics in A"));
+  WarnOfUncheckedPatterns(order, gathered.facts);
   return report;
 }
 

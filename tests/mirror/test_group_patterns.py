@@ -1,0 +1,35 @@
+"""Each command that takes --group names the patterns that match no group with offsets."""
+
+import re
+
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from program_runs import EXIT_DONE
+
+
+class GroupPatternsTest(TwoLeadersTestCase):
+    def test_each_pattern_without_a_group_gets_one_warning(self):
+        self.source.produce("orders", 0, range(5))
+        self.source.commit("billing", "orders", 0, 4)
+        home = self.work / self._testMethodName
+        source, store, restored = self.source.proxy.address, home / "backup", self.lead("restored").proxy.address
+        a, b = f"kafka://{source}/.*", f"kafka://{self.target.proxy.address}/.*"
+        self.check(EXIT_DONE, "backup", "--bootstrap-server", source, "--to", store, "--until", "caught-up")
+        # In `mirror` and `verify`, a plain name that the source lacks is a finding of the audit instead.
+        patterns, with_name = ["nope.*", "x+"], ["nope", "x+"]
+        commands = {
+            "doctor --list": (with_name, ["doctor", "--list", "--bootstrap-server", source]),
+            "doctor": (with_name, ["doctor", "--source", source, "--target", restored, "--topic", ".*"]),
+            "restore --target": (with_name, ["restore", store, "--target", restored]),
+            "restore --log-dir": (with_name, ["restore", store, "--log-dir", home / "files"]),
+            "restore --check": (with_name, ["restore", store, "--check"]),
+            "mirror": (patterns, self.mirror_args("--until", "caught-up")),
+            "verify": (patterns, ["verify", "--records", a, b]),
+            "verify --complete": (patterns, ["verify", "--complete", a, b]),
+            "verify of a restore": (patterns, ["verify", "--complete", store, f"kafka://{restored}/.*"]),
+        }
+        for name, (misses, words) in commands.items():
+            with self.subTest(name):
+                run = self.check(EXIT_DONE, *words, "--group", ",".join([misses[0], "billing", misses[1]]))
+                self.assertEqual(re.findall("no group that matches '(.*?)'", run.stdout + run.stderr), misses, str(run))
