@@ -63,7 +63,13 @@ mirror:
   #   It takes only the `settings` that have a flag. Those of a connection belong into source.settings and target.settings.
   # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out such as connect-.* and *.replica.
   defaults: mirrormaker
-  replicas: 1  # they share the partitions
+  # Pods share the partitions through a group at the target. Their user needs READ for the groups slipstream-mirror-* there.
+  # mirrormaker: all mirrors with the same clusters and prefix are one group. Without the permission each copies everything.
+  # slipstream: each release or alias has its own group, so let them copy different topics. Without the permission nothing is copied.
+  #   The group is slipstream-mirror-helm.NAMESPACE.RELEASE.HASH[.PREFIX], with a hash of the alias and of source.bootstrapServers.
+  #   If all that is the same for another source, in another Kubernetes cluster, give each its own mirror.group.id in `settings`.
+  #   An empty mirror.group.id means no group. Then a second pod, as after a node was cut off, writes duplicates.
+  replicas: 1
   keepTopicNames: false
   syncGroupOffsets: true
 

@@ -8,12 +8,14 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support")]
 
 from ports import free_port_range  # noqa: E402
-from program_runs import EXIT_DONE, ProgramTestCase  # noqa: E402
+from probes import probe  # noqa: E402
+from program_runs import EXIT_DONE, ProgramTestCase, program  # noqa: E402
 
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "127.0.0.1:1"}, "target": {"bootstrapServers": "127.0.0.1:2"}}
@@ -34,8 +36,9 @@ def write_chart(folder, templates, **fields):
     return folder
 
 
-def helm_template(values, chart=CHART):
-    return subprocess.run(["helm", "template", "rel", chart, "--values=-"], input=json.dumps(values), text=True, capture_output=True, timeout=60)
+def helm_template(values, chart=CHART, release="rel", namespace="default"):
+    return subprocess.run(["helm", "template", release, chart, "--values=-", "--namespace", namespace],
+                          input=json.dumps(values), text=True, capture_output=True, timeout=60)
 
 
 def named(objects, kind):
@@ -56,14 +59,27 @@ def pod_of(objects, kind):
     return spec_of(objects, kind)["template"]["spec"]
 
 
+def flag_values(objects, kind, flag):
+    """Returns the values of --FLAG=VALUE in all objects of this kind."""
+    pods = [pod_of([each], kind) for each in objects if each["kind"] == kind]
+    return [each.partition("=")[2] for pod in pods for each in pod["containers"][0]["args"] if each.startswith(f"--{flag}=")]
+
+
+def caught_up_at(address):
+    if probe(address, "/readyz") != 200:
+        return None
+    with urllib.request.urlopen(f"http://{address}/status", timeout=30) as response:
+        return json.load(response)["caught_up"]
+
+
 class ValuesTest(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
         # Python has no parser of YAML, but helm has.
         cls.to_json = write_chart(cls.work / "to-json", {"all.yaml": "{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}"})
 
-    def render(self, values, chart=CHART):
-        rendered = helm_template(values, chart)
+    def render(self, values, chart=CHART, **options):
+        rendered = helm_template(values, chart, **options)
         self.assertEqual(rendered.returncode, 0, rendered.stderr)
         converted = helm_template({"texts": re.split(r"(?m)^---$", rendered.stdout)[1:]}, self.to_json)
         self.assertEqual(converted.returncode, 0, converted.stderr)
@@ -138,6 +154,46 @@ class ValuesTest(ProgramTestCase):
 
     def test_with_flags_only_the_listed_groups_are_copied(self):
         self.assertEqual([self.mirror_settings(FLAGS | {"groups": each}).get("group") for each in ([], [".*"])], [None, ".*"])
+
+    def test_two_pods_copy_a_compacted_topic_once(self):
+        clusters = {"source": self.lead("--auto-create", "-X", "cleanup.policy=compact", "-X", "num.partitions=2"), "target": self.lead()}
+        source, target = (each["bootstrapServers"] for each in clusters.values())
+        lines = [f"key{number % 500}\t{number} {'x' * 200}" for number in range(2000)]
+        subprocess.run([program(), "produce", "-b", source, "-t", "orders", "--property", "parse.key=true", "--batch-size=2000"],
+                       input="\n".join(lines) + "\n", text=True, check=True, timeout=60)
+        # The throttle keeps the first pod copying while the second one starts.
+        command = self.command_of(self.render(FLAGS | clusters | {"settings": {"throttle": "100kB/s"}}), "Deployment")
+        addresses = [f"127.0.0.1:{free_port_range(1)}" for _ in range(2)]
+        runs = [self.start(*(each.replace("0.0.0.0:8080", address) for each in command)) for address in addresses]
+        for run in runs:
+            self.addCleanup(run.kill)
+        self.wait_while_running(runs[0], lambda: [caught_up_at(each) for each in addresses] == [1, 1], "one partition for each pod", 1)
+        self.assertEqual([run.terminate() for run in runs], [EXIT_DONE] * 2)
+        copied = self.check(EXIT_DONE, "consume", "-b", target, "-t", "orders", "--from-beginning", "--timeout-ms=1000", "--property", "print.key=true")
+        self.assertEqual(sorted(copied.stdout.splitlines()), sorted(lines))
+        self.check(EXIT_DONE, "verify", "--records", f"kafka://{source}/orders", f"kafka://{target}/orders")
+
+    def test_only_the_pods_of_one_mirror_share_a_group(self):
+        def groups(values, chart=CHART, **options):
+            return flag_values(self.render(values, chart, **options), "Deployment", "group-id")
+
+        [own] = groups(FLAGS)
+        self.assertRegex(own, "^slipstream-mirror-")
+        self.assertEqual(groups(FLAGS | {"mirror": FLAGS["mirror"] | {"replicas": 3}, "topics": ["other"], "fullnameOverride": "renamed"}), [own])
+        others = [*groups(FLAGS, release="other"), *groups(FLAGS, namespace="other"), *groups(FLAGS | {"source": {"bootstrapServers": "127.0.0.1:3"}}),
+                  *groups(FLAGS | {"settings": {"topic.prefix": "a."}}), *groups(FLAGS | {"extraArgs": ["--topic-prefix", "$(ZONE)."]}),
+                  *groups({"east": FLAGS, "west": FLAGS}, self.parent("east", "west"))]
+        self.assertEqual(len({own, *others}), 8, others)
+        self.assertEqual(groups(LEAST), [])
+
+    def test_the_users_group_replaces_that_of_the_chart(self):
+        two = FLAGS | {"mirror": FLAGS["mirror"] | {"replicas": 2}}
+        for values in {"settings": {"mirror.group.id": "own"}}, {"extraArgs": ["--group-id=own"]}, {"extraArgs": ["--group-id", "own"]}:
+            self.assertEqual(self.mirror_settings(two | values)["group-id"], "own")
+        for values in two | {"env": [{"name": "SLIPSTREAM_MIRROR_GROUP_ID", "value": "own"}]}, FLAGS | {"settings": {"mirror.group.id": ""}}:
+            self.assertEqual(flag_values(self.render(values), "Deployment", "group-id"), [])
+        for values in {"settings": {"mirror.group.id": ""}}, {"extraArgs": ["--group-id="]}, {"extraArgs": ["--group-id", ""]}:
+            self.assert_refused(two | values, "each replica would copy every partition")
 
     def test_a_single_alias_has_the_name_of_the_release(self):
         objects = self.render({"east": FOLLOW}, self.parent("east"))

@@ -22,6 +22,7 @@
   {{- if not $flags.topic }}
     {{- fail "topics is missing: with mirror.defaults=slipstream a mirror has no default; write [\".*\"] for all" }}
   {{- end }}
+  {{- include "slipstream.addGroupId" (list . $flags) }}
 {{- end -}}
 - {{ .Values.command }}
 {{- if not $hasFlags }}

@@ -50,6 +50,43 @@ quiet: quiet
 {{- if regexMatch (printf "(^| )--%s( |=|$)" (last .)) (join " " (first .).extraArgs) }}true{{ end }}
 {{- end }}
 
+{{/* The last value of a flag in extraArgs, or "". Takes a list of the values and the flag's name. */}}
+{{- define "slipstream.valueInExtraArgs" -}}
+{{- $flag := print "--" (last .) }}
+{{- $value := "" }}
+{{- $previous := "" }}
+{{- range (first .).extraArgs }}
+  {{- if eq $previous $flag }}{{ $value = . }}{{ else if hasPrefix (print $flag "=") . }}{{ $value = trimPrefix (print $flag "=") . }}{{ end }}
+  {{- $previous = . }}
+{{- end }}
+{{- $value }}
+{{- end }}
+
+{{/*
+Adds --group-id unless the user has chosen one. Takes a list of the root and the flags.
+One replica needs it too: `kubectl scale`, an eviction, a node that is cut off and a renamed Deployment all give it a second pod.
+Members of a group split the partitions even if their sources or prefixes differ. So the id has both, for releases of one name
+in several Kubernetes clusters. The prefix is not hashed, because Kubernetes may have to replace a $(NAME) in it.
+*/}}
+{{- define "slipstream.addGroupId" -}}
+{{- $root := first . }}
+{{- $flags := last . }}
+{{- $values := $root.Values }}
+{{- $isInEnv := false }}
+{{- range $values.env }}{{ if and (eq .name "SLIPSTREAM_MIRROR_GROUP_ID") (or .value .valueFrom) }}{{ $isInEnv = true }}{{ end }}{{ end }}
+{{- if or (hasKey $flags "group-id") (include "slipstream.isInExtraArgs" (list $values "group-id")) }}
+  {{- if and (gt (int $values.mirror.replicas) 1) (not (or (get $flags "group-id") (include "slipstream.valueInExtraArgs" (list $values "group-id")))) }}
+    {{- fail "with an empty mirror.group.id or --group-id each replica would copy every partition; remove it, or run one replica" }}
+  {{- end }}
+{{- else if not $isInEnv }}
+  {{- $placeInParent := splitList "/" $root.Template.BasePath | rest | join "/" }}
+  {{- $hash := print $placeInParent " " $values.source.bootstrapServers | sha256sum | trunc 8 }}
+  {{- $prefix := default (include "slipstream.valueInExtraArgs" (list $values "topic-prefix")) (get $flags "topic-prefix" | join "") }}
+  {{- $id := list "slipstream-mirror-helm" $root.Release.Namespace $root.Release.Name $hash $prefix | compact | join "." }}
+  {{- $_ := set $flags "group-id" (list $id) }}
+{{- end }}
+{{- end }}
+
 {{/* The values of the flags that `settings` stands for, by the flag's name. */}}
 {{- define "slipstream.settingFlags" -}}
 {{- $flagOf := include "slipstream.flagOfSetting" . | fromYaml }}
