@@ -53,7 +53,7 @@ target:  # the fields are those of source
   secretSettings: {}
 
 # Names or regular expressions. An empty list is the command's default: all topics and groups. follow needs topics.
-# A mirror with mirror.defaults=slipstream needs topics too, and copies only the groups that are listed: write [".*"] for all.
+# A mirror with mirror.defaults=slipstream needs topics too, and groups unless mirror.syncGroupOffsets is false: write [".*"] for all.
 topics: []
 excludeTopics: []
 groups: []  # mirror, backup and restore

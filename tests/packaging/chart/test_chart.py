@@ -124,7 +124,7 @@ class ChartTest(KafkaTestCase):
         source = self.start("lead", "--log-dir", self.work / "plain", "--listen", address, *(f"--generate={each}:1:10kB" for each in topics))
         self.addCleanup(source.kill)
         [pod] = self.install("flags", source={"bootstrapServers": address}, target={"bootstrapServers": self.target.bootstrap}, topics=[".*"],
-                             mirror={"defaults": "slipstream"}, settings={"topic.prefix": "east."}, logFormat="json")
+                             mirror={"defaults": "slipstream", "syncGroupOffsets": False}, settings={"topic.prefix": "east."}, logFormat="json")
         run = self.run_pod(pod)
         self.expect_probes(run, pod, 200, 200)
         self.wait_while_running(run, lambda: self.status(self.address_of(pod))["caught_up"] == 2, "both topics", 0.5)

@@ -18,8 +18,9 @@ from probes import probe  # noqa: E402
 from program_runs import EXIT_DONE, ProgramTestCase, program  # noqa: E402
 
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
+GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
 LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "127.0.0.1:1"}, "target": {"bootstrapServers": "127.0.0.1:2"}}
-FLAGS = LEAST | {"mirror": {"defaults": "slipstream"}, "topics": ["orders"]}
+FLAGS = LEAST | {"mirror": {"defaults": "slipstream"}, "topics": ["orders"], "groups": [".*"]}
 FOLLOW = LEAST | {"command": "follow", "topics": ["orders"]}
 BACKUP = LEAST | {"command": "backup", "store": {"location": "s3://bucket/east"}, "backup": {"check": {"schedule": "@daily"}}}
 # For each setting with a flag, a value that is not its default. The others take "a".
@@ -129,7 +130,9 @@ class ValuesTest(ProgramTestCase):
             others = re.findall(r"`(\S+)`", row.partition("also called")[2])
             flag = next((each[2:] for each in others if each.startswith("--")), None)
             flags |= dict.fromkeys([name, *(each for each in others if not each.startswith("--"))], flag)
-        for name, flag in (flags | dict.fromkeys(["client.id", "source.security.protocol", "misspelt"])).items():
+        without_flag = ["client.id", "source.security.protocol", "misspelt", "topic.filter.class", "source->target.topics.exclude", "groups.exclude",
+                        "emit.checkpoints.enabled", "consumer.auto.offset.reset", "replication.policy.class"]
+        for name, flag in (flags | dict.fromkeys(without_flag)).items():
             value = SAMPLES.get(name, "a")
             values = FLAGS | {"excludeTopics": ["x"], "groups": ["x"], "volume": {"existingClaim": "c"},
                               "settings": {name: value} | ({"until": "caught-up"} if name == "timeout" else {})}
@@ -152,8 +155,25 @@ class ValuesTest(ProgramTestCase):
             listed = self.check(EXIT_DONE, "doctor", "--list", "--bootstrap-server", clusters["target"]["bootstrapServers"]).stdout
             self.assertEqual("orders" in listed, is_copied, listed)
 
-    def test_with_flags_only_the_listed_groups_are_copied(self):
-        self.assertEqual([self.mirror_settings(FLAGS | {"groups": each}).get("group") for each in ([], [".*"])], [None, ".*"])
+    def test_with_flags_groups_are_listed_or_switched_off(self):
+        without = FLAGS | {"groups": []}
+        for values in without, FLAGS | {"settings": {"groups": ""}}, without | {"extraArgs": ["--group-id=own"]}:
+            self.assert_refused(values, "groups is missing.*syncGroupOffsets=false")
+        for values, expected in (({"groups": ["a"]}, "a"), ({"settings": {"groups": "a"}}, "a"), ({"extraArgs": ["--group", "a"]}, "a"),
+                                 ({"mirror": FLAGS["mirror"] | {"syncGroupOffsets": False}}, None)):
+            self.assertEqual(self.mirror_settings(without | values).get("group"), expected)
+
+    def test_the_values_of_the_guide_render(self):
+        example = GUIDE.read_text().partition("    # east-to-west.yaml\n")[2].partition("\n\n")[0]
+        [values] = [json.loads(line) for line in helm_template({"texts": [example]}, self.to_json).stdout.splitlines() if line.startswith('{"')]
+        self.assertEqual(len(flag_values(self.render(values), "Deployment", "group-id")), 1)
+
+    def test_with_flags_a_setting_excludes_several_topics(self):
+        clusters = {"source": self.lead(*(f"--generate={each}:1:10kB" for each in ("orders", "payments", "secret"))), "target": self.lead(),
+                    "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
+        values = {"topics": [".*"], "excludeTopics": ["payments"], "settings": {"topics.exclude": "payments,secret", "dry.run": True}}
+        listed = self.check(EXIT_DONE, *self.command_of(self.render(FLAGS | clusters | values), "Deployment")).stdout
+        self.assertEqual(re.findall(r"(?m)^(\S+) \(1 partition", listed), ["orders"], listed)
 
     def test_two_pods_copy_a_compacted_topic_once(self):
         clusters = {"source": self.lead("--auto-create", "-X", "cleanup.policy=compact", "-X", "num.partitions=2"), "target": self.lead()}

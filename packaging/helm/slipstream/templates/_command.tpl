@@ -22,6 +22,9 @@
   {{- if not $flags.topic }}
     {{- fail "topics is missing: with mirror.defaults=slipstream a mirror has no default; write [\".*\"] for all" }}
   {{- end }}
+  {{- if and .Values.mirror.syncGroupOffsets (not $flags.group) (not (include "slipstream.isInExtraArgs" (list .Values "group"))) }}
+    {{- fail "groups is missing: with mirror.defaults=slipstream a mirror has no default; write [\".*\"] for all, or set mirror.syncGroupOffsets=false" }}
+  {{- end }}
   {{- include "slipstream.addGroupId" (list . $flags) }}
 {{- end -}}
 - {{ .Values.command }}
