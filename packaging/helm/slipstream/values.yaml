@@ -85,11 +85,12 @@ backup:
   keep: ""  # such as 30d; without it nothing is deleted
   check:  # a CronJob that runs `restore --check` on the backup's store; monitoring.alerts reports a failure, with kube-state-metrics
     schedule: ""  # such as "0 3 1 * *"
-    extraArgs: []  # such as --max-age=2h
+    maxAge: 2h  # it fails if the newest restore point is older, so keep this above the backup's interval.ms; "": no limit
+    extraArgs: []  # such as --scrub=30d
     activeDeadlineSeconds: 86400  # a check fails after this time, so that one that hangs does not block the next
 
 restore:
-  at: ""  # such as 2026-12-22T14:29Z; default: the newest restore point
+  at: ""  # such as 2026-12-22T14:29Z; default: the newest restore point. backup.check ignores it
   backoffLimit: 3  # each try resumes the one before
 
 # The volume at /data. follow gets a new claim unless one is named; the other commands have none unless one is named.

@@ -15,7 +15,7 @@ sys.path[:0] = [str(TESTS / "support")]
 
 from ports import free_port_range  # noqa: E402
 from probes import probe  # noqa: E402
-from program_runs import EXIT_DONE, ProgramTestCase, program  # noqa: E402
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program  # noqa: E402
 
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
@@ -258,10 +258,15 @@ class ValuesTest(ProgramTestCase):
         (self.work / "key").write_text("the key of the encrypted backup\n")
         objects = self.render(BACKUP | {"source": self.lead("--generate=orders:1:10kB"), "http": {"host": "127.0.0.1", "port": free_port_range(1)},
                                         "store": {"location": "/data/unused"}, "volume": {"existingClaim": "c"}, "logFormat": "json",
-                                        "settings": {"to": str(self.work / "store")},
-                                        "extraArgs": ["--until=caught-up", "--key-file", str(self.work / "key")]})
+                                        "restore": {"at": "2001-01-01T00:00Z"},
+                                        "extraArgs": ["--until=caught-up", f"--to={self.work}/store", "--key-file", str(self.work / "key")]})
         for kind in "Deployment", "CronJob":
             self.check(EXIT_DONE, *self.command_of(objects, kind))
+        self.check(EXIT_DIVERGENCE, *(each.replace("--max-age=2h", "--max-age=1ms") for each in self.command_of(objects, "CronJob")))
+
+    def test_the_check_has_one_age_limit(self):
+        for check, expected in ({}, ["2h"]), ({"maxAge": "2d"}, ["2d"]), ({"extraArgs": ["--max-age=1h"]}, ["1h"]), ({"maxAge": ""}, []):
+            self.assertEqual(flag_values(self.render(BACKUP | {"backup": {"check": {"schedule": "@daily"} | check}}), "CronJob", "max-age"), expected)
 
     def test_the_check_has_a_deadline_and_prefers_the_backups_node(self):
         objects = self.render(BACKUP | {"volume": {"existingClaim": "c"}})

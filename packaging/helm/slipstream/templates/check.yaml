@@ -7,6 +7,10 @@
 {{- $_ := set $values "fullnameOverride" (print ($name | trunc 46 | trimSuffix "-") "-check") }}
 {{- $_ := set $values "serviceAccount" (dict "name" (include "slipstream.accountName" .)) }}
 {{- $_ := set $values "extraArgs" (prepend .Values.backup.check.extraArgs "--check") }}
+{{- if and .Values.backup.check.maxAge (not (include "slipstream.isInExtraArgs" (list $values "max-age"))) }}
+  {{- $_ := set $values "extraArgs" (append $values.extraArgs (print "--max-age=" .Values.backup.check.maxAge)) }}
+{{- end }}
+{{- $_ := set $values.restore "at" "" }}
 {{- range list "topics" "excludeTopics" "groups" "sidecars" }}{{ $_ := set $values . list }}{{ end }}
 {{- $_ := set $values "settings" dict }}
 {{- range $key, $value := mergeOverwrite (deepCopy .Values.settings) (include "slipstream.storeArgs" . | fromJson) }}
