@@ -6,6 +6,7 @@ command: mirror
 
 # Objects are named RELEASE, or RELEASE-NAME with a nameOverride other than "slipstream".
 # Under a parent chart, NAME is the alias if the chart is there several times, or if its values have `enabled`.
+# With a NAME, a result that is too long or has illegal characters ends with a hash.
 # `helm upgrade` keeps installed names when that changes. `helm template` and Argo CD cannot see them: set nameOverride first.
 nameOverride: ""
 fullnameOverride: ""

@@ -229,6 +229,25 @@ class ValuesTest(ProgramTestCase):
             for kind in "StatefulSet", "ConfigMap", "Service", "ServiceAccount":
                 self.assertEqual(named(objects, kind), names)
 
+    def test_long_and_illegal_aliases_get_distinct_legal_names(self):
+        aliases = [f"{stem}-{number}" for stem in ("orders-backup-eu-west", "kafka-backup-production-europe", 70 * "a") for number in (1, 2)]
+        aliases += ["west_backup", "west-backup"]
+        of_cronjob, of_service = re.findall(r'label_replace\(.*"(\(.*)"\)', (CHART / "files" / "check-rules.yml").read_text())
+        for release in "rel", "platform-kafka-disaster-recovery":
+            objects = self.render(dict.fromkeys(aliases, BACKUP), self.parent(*aliases), release=release)
+            self.assertEqual(len({(each["kind"], each["metadata"]["name"]) for each in objects}), len(objects))
+            for each in objects:
+                self.assertRegex(each["metadata"]["name"], "^[a-z][a-z0-9-]{0,50}[a-z0-9]$")
+                self.assertLessEqual(len(each["metadata"]["labels"]["app.kubernetes.io/name"]), 63)
+            # The alert finds each CronJob by the name of its Service.
+            self.assertEqual(sorted(re.fullmatch(of_cronjob, each)[1] for each in named(objects, "CronJob")),
+                             sorted(re.fullmatch(of_service, each)[1] for each in named(objects, "Service")))
+
+    def test_a_long_release_name_is_only_truncated(self):
+        first, second = (self.render(BACKUP, release=51 * "a" + each) for each in ("1x", "2x"))
+        self.assertEqual(named(first, "Deployment"), [51 * "a" + "1"])
+        self.assertNotEqual(named(first, "CronJob"), named(second, "CronJob"))
+
     def test_an_installed_alias_keeps_its_name(self):
         first = {"labels": {"app.kubernetes.io/name": "slipstream", "app.kubernetes.io/component": "follow"}}
         both = {"east": FOLLOW, "west": FOLLOW}

@@ -1,5 +1,5 @@
 # The alert on the scheduled check of a backup. It needs kube-state-metrics.
-# The last line selects our CronJobs: each is named after the Service of its backup, as in templates/check.yaml.
+# The last lines select our CronJobs: each has the first 39 characters of the name of its backup's Service, as in templates/check.yaml.
 name: slipstream-check
 rules:
   - alert: SlipstreamCheckFailed
@@ -8,7 +8,9 @@ rules:
         unless max by (namespace, cronjob) (kube_cronjob_status_last_successful_time)
           >= max by (namespace, cronjob) (kube_cronjob_status_last_schedule_time))
       and on (namespace, cronjob) kube_cronjob_status_active == 0
-      and on (namespace, cronjob) label_replace(slipstream_backup_age_seconds, "cronjob", "$1-check", "job", "(.{0,45}[^-]).*")
+      and on (namespace, cronjob) (
+        label_replace(kube_cronjob_status_active, "stem", "$1", "cronjob", "(.{1,39}).*-check")
+        and on (namespace, stem) label_replace(slipstream_backup_age_seconds, "stem", "$1", "job", "(.{1,39}).*"))
     for: 5m
     labels:
       severity: critical

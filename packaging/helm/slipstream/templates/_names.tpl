@@ -36,7 +36,7 @@ cases, because a claim or a role may depend on them.
   {{- $isTaken := false }}
   {{- range $charts }}{{ if eq (default .alias .nameOverride) "slipstream" }}{{ $isTaken = true }}{{ end }}{{ end }}
   {{- $own := include "slipstream.installed" (list .Release (include "slipstream.nameOf" (list .Release $name))) | fromJson }}
-  {{- if not (or $isTaken (eq (dig "labels" "app.kubernetes.io/name" "" $own) $name)) }}
+  {{- if not (or $isTaken (eq (dig "labels" "app.kubernetes.io/name" "" $own) (include "slipstream.shortened" (list $name 63)))) }}
     {{- $isAlone := and (eq (len $charts) 1) (not (hasKey .Values "enabled")) (not .Values.fullnameOverride) }}
     {{- if or $isAlone (eq (include "slipstream.installedAlias" .) $name) }}{{ $name = "slipstream" }}{{ end }}
   {{- end }}
@@ -44,22 +44,37 @@ cases, because a claim or a role may depend on them.
 {{- $name }}
 {{- end }}
 
+{{/* Takes a list of a name and its greatest length. A longer name is truncated, and ends with a hash of 6 digits. */}}
+{{- define "slipstream.shortened" -}}
+{{- $name := first . }}
+{{- if gt (len $name) (last .) }}{{ trunc (int (sub (last .) 7)) $name }}-{{ sha256sum $name | trunc 6 }}{{ else }}{{ $name }}{{ end }}
+{{- end }}
+
 {{/*
-Takes a list of the release and the chart's name.
-A StatefulSet's name has at most 52 characters. The release's name is shortened first, so that two aliases stay apart.
+Takes a list of the release and the chart's name. A StatefulSet's name has at most 52 characters.
+A name that is too long or has illegal characters gets a hash. The release's name alone gets none, as in the chart's first release.
 */}}
 {{- define "slipstream.nameOf" -}}
-{{- $suffix := eq (last .) "slipstream" | ternary "" (print "-" (lower (last .) | trunc 30)) }}
-{{- print ((first .).Name | trunc (int (sub 52 (len $suffix))) | trimSuffix "-") $suffix | trimSuffix "-" }}
+{{- $release := (first .).Name }}
+{{- $whole := print $release "-" (lower (last .)) }}
+{{- $legal := regexReplaceAll "[^a-z0-9-]" (lower (last .)) "-" | trimAll "-" }}
+{{- if eq (last .) "slipstream" }}
+  {{- $release | trunc 52 | trimSuffix "-" }}
+{{- else if and (le (len $whole) 52) (eq $legal (lower (last .))) }}
+  {{- $whole }}
+{{- else }}
+  {{- $suffix := print "-" (trunc 30 $legal | trimSuffix "-") "-" (sha256sum $whole | trunc 6) }}
+  {{- print ($release | trunc (int (sub 52 (len $suffix))) | trimSuffix "-") $suffix }}
+{{- end }}
 {{- end }}
 
 {{- define "slipstream.name" -}}
 {{- $name := include "slipstream.nameOf" (list .Release (include "slipstream.chartName" .)) }}
-{{- default $name .Values.fullnameOverride | trunc 52 | trimSuffix "-" }}
+{{- include "slipstream.shortened" (list (default $name .Values.fullnameOverride) 52) | trimSuffix "-" }}
 {{- end }}
 
 {{- define "slipstream.selector" -}}
-app.kubernetes.io/name: {{ print (include "slipstream.chartName" .) (empty .IsCheck | ternary "" "-check") }}
+app.kubernetes.io/name: {{ include "slipstream.shortened" (list (print (include "slipstream.chartName" .) (empty .IsCheck | ternary "" "-check")) 63) }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 

@@ -4,7 +4,7 @@
 {{- $values := deepCopy .Values }}
 {{- $_ := set $values "command" "restore" }}
 {{- $_ := set $values "nameOverride" (include "slipstream.chartName" .) }}
-{{- $_ := set $values "fullnameOverride" (print ($name | trunc 46 | trimSuffix "-") "-check") }}
+{{- $_ := set $values "fullnameOverride" (print (include "slipstream.shortened" (list $name 46)) "-check") }}
 {{- $_ := set $values "serviceAccount" (dict "name" (include "slipstream.accountName" .)) }}
 {{- $_ := set $values "extraArgs" (prepend .Values.backup.check.extraArgs "--check") }}
 {{- if and .Values.backup.check.maxAge (not (include "slipstream.isInExtraArgs" (list $values "max-age"))) }}
