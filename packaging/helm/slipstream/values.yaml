@@ -176,3 +176,5 @@ readinessProbe:
   enabled: true
   periodSeconds: 5
   timeoutSeconds: 5
+
+valuesVersion: 2  # do not set it: the chart recognises the older defaults of `helm upgrade --reuse-values` by it

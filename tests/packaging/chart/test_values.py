@@ -258,6 +258,24 @@ class ValuesTest(ProgramTestCase):
             self.assertEqual(named(self.render(values, self.parent(*values, installed=installed)), "ConfigMap"), names)
         self.assert_refused(both, "east or west; set nameOverride=slipstream", self.parent(*both, installed={"rel": first}))
 
+    def test_reused_values_of_the_first_release_render_the_same(self):
+        current, reused = (shutil.copytree(CHART, self.work / name) for name in ("current", "reused"))
+        shutil.copy(pathlib.Path(__file__).with_name("values_1.yaml"), reused / "values.yaml")
+        for chart in current, reused:  # One more object has all values, so that files/added-values.yaml must have each new default.
+            (chart / "templates" / "values.yaml").write_text('{{ $_ := unset .Values.serviceAccount "create" }}'
+                                                             'kind: Values\nall: {{ omit .Values "valuesVersion" | toJson }}')
+        changes = {"livenessProbe": {"periodSeconds": 9}, "readinessProbe": {"enabled": False}, "securityContext": {"readOnlyRootFilesystem": False},
+                   "monitoring": {"serviceMonitor": True, "alerts": True}, "backup": BACKUP["backup"]}
+        for command in "mirror", "backup", "follow", "restore":
+            for more in {}, changes:
+                values = FOLLOW | {"command": command, "store": BACKUP["store"]} | more
+                with self.subTest(values):
+                    self.assertEqual(self.render(values, reused), self.render(values, current))
+
+    def test_null_removes_a_default(self):
+        [container] = pod_of(self.render(LEAST | {"securityContext": {"capabilities": None}}), "Deployment")["containers"]
+        self.assertNotIn("capabilities", container["securityContext"])
+
     def test_two_aliases_can_share_an_account(self):
         accounts = {"east": {"name": "copier", "annotations": {"role": "r"}}, "west": {"name": "copier", "create": False}}
         objects = self.render({alias: LEAST | {"serviceAccount": each} for alias, each in accounts.items()}, self.parent(*accounts))
