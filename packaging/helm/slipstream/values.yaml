@@ -56,13 +56,15 @@ target:  # the fields are those of source
 # Names or regular expressions. An empty list is the command's default: all topics and groups. follow needs topics.
 # A mirror with mirror.defaults=slipstream needs topics too, and groups unless mirror.syncGroupOffsets is false: write [".*"] for all.
 topics: []
-excludeTopics: []
+excludeTopics: []  # replaces the default exclusions of mirror.defaults=mirrormaker; topics.exclude in `settings` replaces this list
 groups: []  # mirror, backup and restore
 
 mirror:
   # slipstream: copy what `slipstream mirror --topic ... --group ...` would. Topics keep their names, and aliases have no effect.
   #   It takes only the `settings` that have a flag. Those of a connection belong into source.settings and target.settings.
-  # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out such as connect-.* and *.replica.
+  # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out
+  #   the topics mm2.*\.internal, .*\.replica, __.* and the groups console-consumer-.*, connect-.*, __.*
+  #   unless excludeTopics, or groups.exclude in `settings`, replaces that list.
   defaults: mirrormaker
   # Pods share the partitions through a group at the target. Their user needs READ for the groups slipstream-mirror-* there.
   # mirrormaker: all mirrors with the same clusters and prefix are one group. Without the permission each copies everything.

@@ -175,6 +175,15 @@ class ValuesTest(ProgramTestCase):
         listed = self.check(EXIT_DONE, *self.command_of(self.render(FLAGS | clusters | values), "Deployment")).stdout
         self.assertEqual(re.findall(r"(?m)^(\S+) \(1 partition", listed), ["orders"], listed)
 
+    def test_the_values_name_the_default_exclusions(self):
+        def exclusions(values):
+            config = self.command_of(self.render(values), "Deployment")[:2]
+            return dict(re.findall(r"(?m)^\S*(topics|groups)\.exclude = (.*?)  \(", self.check(EXIT_DONE, "config", *config).stdout))
+
+        defaults = exclusions(LEAST)
+        self.assertIn(f"the topics {defaults['topics']} and the groups {defaults['groups']}\n", (CHART / "values.yaml").read_text())
+        self.assertEqual(exclusions(LEAST | {"excludeTopics": ["a"]}), defaults | {"topics": "a"})
+
     def test_two_pods_copy_a_compacted_topic_once(self):
         clusters = {"source": self.lead("--auto-create", "-X", "cleanup.policy=compact", "-X", "num.partitions=2"), "target": self.lead()}
         source, target = (each["bootstrapServers"] for each in clusters.values())
