@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import random
 import re
 import shutil
 import subprocess
@@ -15,7 +16,7 @@ sys.path[:0] = [str(TESTS / "support")]
 
 from ports import free_port_range  # noqa: E402
 from probes import probe  # noqa: E402
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program  # noqa: E402
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program, wait_until  # noqa: E402
 
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
@@ -185,11 +186,18 @@ class ValuesTest(ProgramTestCase):
         self.assertEqual(exclusions(LEAST | {"excludeTopics": ["a"]}), defaults | {"topics": "a"})
 
     def test_two_pods_copy_a_compacted_topic_once(self):
-        clusters = {"source": self.lead("--auto-create", "-X", "cleanup.policy=compact", "-X", "num.partitions=2"), "target": self.lead()}
+        def records_at(cluster):
+            return self.check(EXIT_DONE, "consume", "-b", cluster, "-t", "orders", "--from-beginning", "--timeout-ms=1000").stdout.splitlines()
+
+        compacts = ["cleanup.policy=compact", "num.partitions=2", "log.cleaner.backoff.ms=100", "min.cleanable.dirty.ratio=0.01", "segment.ms=1"]
+        clusters = {"source": self.lead("--auto-create", *(f"--property={each}" for each in compacts)),
+                    "target": self.lead("--property=log.cleaner.enable=false")}
         source, target = (each["bootstrapServers"] for each in clusters.values())
-        lines = [f"key{number % 500}\t{number} {'x' * 200}" for number in range(2000)]
-        subprocess.run([program(), "produce", "-b", source, "-t", "orders", "--property", "parse.key=true", "--batch-size=2000"],
-                       input="\n".join(lines) + "\n", text=True, check=True, timeout=60)
+        keys = random.Random(1).choices(range(3000), k=4000)
+        for part in keys, range(3000, 3020):  # the second part closes the segments of the first
+            subprocess.run([program(), "produce", "-b", source, "-t", "orders", "--property", "parse.key=true"],
+                           input="".join(f"{key}\t{key} {index} {'x' * 200}\n" for index, key in enumerate(part)), text=True, check=True, timeout=60)
+        wait_until(lambda: len(records_at(source)) == len(set(keys)) + 20, "the compaction of the source")
         # The throttle keeps the first pod copying while the second one starts.
         command = self.command_of(self.render(FLAGS | clusters | {"settings": {"throttle": "100kB/s"}}), "Deployment")
         addresses = [f"127.0.0.1:{free_port_range(1)}" for _ in range(2)]
@@ -198,9 +206,7 @@ class ValuesTest(ProgramTestCase):
             self.addCleanup(run.kill)
         self.wait_while_running(runs[0], lambda: [caught_up_at(each) for each in addresses] == [1, 1], "one partition for each pod", 1)
         self.assertEqual([run.terminate() for run in runs], [EXIT_DONE] * 2)
-        copied = self.check(EXIT_DONE, "consume", "-b", target, "-t", "orders", "--from-beginning", "--timeout-ms=1000", "--property", "print.key=true")
-        self.assertEqual(sorted(copied.stdout.splitlines()), sorted(lines))
-        self.check(EXIT_DONE, "verify", "--records", f"kafka://{source}/orders", f"kafka://{target}/orders")
+        self.assertCountEqual(records_at(target), records_at(source))
 
     def test_only_the_pods_of_one_mirror_share_a_group(self):
         def groups(values, chart=CHART, **options):
@@ -209,7 +215,8 @@ class ValuesTest(ProgramTestCase):
         [own] = groups(FLAGS)
         self.assertRegex(own, "^slipstream-mirror-")
         self.assertEqual(groups(FLAGS | {"mirror": FLAGS["mirror"] | {"replicas": 3}, "topics": ["other"], "fullnameOverride": "renamed"}), [own])
-        others = [*groups(FLAGS, release="other"), *groups(FLAGS, namespace="other"), *groups(FLAGS | {"source": {"bootstrapServers": "127.0.0.1:3"}}),
+        others = [*groups(FLAGS, release="other"), *groups(FLAGS, namespace="other"),
+                  *groups(FLAGS | {"source": {"bootstrapServers": "127.0.0.1:3"}}),
                   *groups(FLAGS | {"settings": {"topic.prefix": "a."}}), *groups(FLAGS | {"extraArgs": ["--topic-prefix", "$(ZONE)."]}),
                   *groups({"east": FLAGS, "west": FLAGS}, self.parent("east", "west"))]
         self.assertEqual(len({own, *others}), 8, others)
