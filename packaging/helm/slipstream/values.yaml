@@ -71,7 +71,8 @@ mirror:
   # slipstream: each release or alias has its own group, so let them copy different topics. Without the permission nothing is copied.
   #   The group is slipstream-mirror-helm.NAMESPACE.RELEASE.HASH[.PREFIX], with a hash of the alias and of source.bootstrapServers.
   #   If all that is the same for another source, in another Kubernetes cluster, give each its own mirror.group.id in `settings`.
-  #   An empty mirror.group.id means no group. Then a second pod, as after a node was cut off, writes duplicates.
+  #   An empty mirror.group.id means no group, for a target that forbids it or has a group.min.session.timeout.ms above 10 s.
+  #   Then a second pod, as after a node was cut off, writes duplicates.
   replicas: 1
   keepTopicNames: false
   syncGroupOffsets: true
