@@ -91,8 +91,12 @@ absl::StatusOr<bool> LinkCluster::AcceptTxnMarkers(ClientRequest& from) const {
   RespondWithError(request, KafkaError::kNotLeaderOrFollower, response);
   for (WrittenTxnMarker& marker : response.markers)
     for (WrittenTxnMarkerTopic& topic : marker.topics)
-      if (is_linked(topic))
-        for (WrittenTxnMarkerPartition& partition : topic.partitions) partition.error_code = KafkaError::kNone;
+      for (WrittenTxnMarkerPartition& partition : topic.partitions) {
+        // Clients may have written at the new leader, which must then get the marker.
+        const bool has_moved = linked_.HasCutOverBegun(topic.name) &&
+                               NewLeaderOf(topic.name, Uuid(), partition.partition_index) >= BrokerId{0};
+        if (is_linked(topic) && !has_moved) partition.error_code = KafkaError::kNone;
+      }
   SLIP_RETURN_IF_ERROR(from.Respond(response));
   return true;
 }
