@@ -201,7 +201,7 @@ FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted
     return {};
   }
   if (partition == nullptr) {
-    if (new_leader_ && limits.replica < BrokerId{0})
+    if (new_leader_ && limits.may_read_followed)
       data.preferred_read_replica = new_leader_(wanted.topic, wanted.topic_id, wanted.asked.partition);
     if (data.preferred_read_replica >= BrokerId{0}) data.error_code = KafkaError::kNone;
     return {};

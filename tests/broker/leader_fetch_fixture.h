@@ -60,9 +60,9 @@ class ParkedFetchTest : public LeaderFetchTest {
     request.min_bytes = min_bytes;
     return request;
   }
-  void Begin(FetchRequest request) {
+  void Begin(FetchRequest request, int16_t version = kFetchVersion) {
     request_ = std::move(request);
-    asio::co_spawn(io_, handler_.Handle(request_, kFetchVersion, client_, parked_response_, parked_regions_),
+    asio::co_spawn(io_, handler_.Handle(request_, version, client_, parked_response_, parked_regions_),
                    [this](std::exception_ptr error) {
                      if (error) std::rethrow_exception(error);
                      answered_ = true;

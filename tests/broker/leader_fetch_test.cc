@@ -313,5 +313,19 @@ TEST_F(ParkedFetchTest, AConsumerIsSentToTheNewLeader) {
   EXPECT_EQ(data.preferred_read_replica, BrokerId{5});
 }
 
+// Before version 11 a response cannot name another broker. Only an error makes the consumer look for the leader.
+TEST_F(ParkedFetchTest, AnOldConsumerGetsAnErrorInstead) {
+  HostedTopic& topic = Create("t");
+  handler_.RedirectConsumers([](const std::string&, const Uuid&, int32_t) { return BrokerId{5}; });
+  FetchRequest request = Waiting(topic, 1);
+  request.topics.at(0).topic = "t";
+  Begin(request, 10);
+  ASSERT_FALSE(answered_);
+  topic.Find(0)->Leave();
+  Settle();
+  ASSERT_TRUE(answered_);
+  EXPECT_NE(parked_response_.responses.at(0).partitions.at(0).error_code, KafkaError::kNone);
+}
+
 }  // namespace
 }  // namespace slipstream
