@@ -37,7 +37,7 @@ std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
     if (old != before.end() && is_unknown && old->second.verdict() == Verdict::kShort) {
       troubles_.push_back(old->second);
     } else if (old != before.end() && item.fails && !is_confirmed && old->second.verdict() == Verdict::kUnknown) {
-      troubles_.push_back(old->second);
+      troubles_.push_back(old->second);  // it stays unknown until a second audit has this finding
       has_suspects_ = true;
     } else if (item.fails && (old != before.end() || is_confirmed)) {
       troubles_.push_back(item);

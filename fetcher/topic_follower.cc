@@ -93,7 +93,7 @@ class TopicFollower::Events final : public FetchEvents, public Subscription::Eve
   }
   void OnPartitionFailed(const TopicPartition& partition, const absl::Status& why, bool for_good) override {
     if (TroubleOf(why) == TroubleKind::kGap) return;  // OnGap or OnOtherRecords reports it
-    // The log has this code too, and from here on it would mean a gap.
+    // The log also returns kOutOfRange, which TroubledCopies would report as a gap.
     const absl::Status cause = absl::IsOutOfRange(why) ? Restate(why, absl::StatusCode::kInternal) : why;
     Post([this, partition, cause, for_good] {
       follower_.EndIfError(follower_.log_dirs_.Check());

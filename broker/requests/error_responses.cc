@@ -143,7 +143,7 @@ void RespondWithError(const WriteTxnMarkersRequest& request, KafkaError error, W
       for (const int32_t partition : topic.partition_indexes) of_topic.partitions.push_back({partition, error});
     }
   }
-  JoinResultsByProducer(response);
+  MergeResultsByProducer(response);
 }
 
 }  // namespace slipstream

@@ -10,9 +10,9 @@
 
 namespace slipstream {
 
-// Leaves one result for each producer. A coordinator that retries sends a producer's markers apart, but reads only its
-// last result. It would wait for ever for the partitions of the others, and so would the producer.
-inline void JoinResultsByProducer(WriteTxnMarkersResponse& response) {
+// Leaves one result for each producer. A coordinator that retries sends several markers for one producer, but reads
+// only its last result. It would wait for ever for the partitions of the others, and so would the producer.
+inline void MergeResultsByProducer(WriteTxnMarkersResponse& response) {
   if (response.markers.size() < 2) return;
   absl::flat_hash_map<int64_t, size_t> places;
   for (WrittenTxnMarker& result : std::exchange(response.markers, {})) {

@@ -140,7 +140,7 @@ asio::awaitable<void> HandleWriteTxnMarkers(const WriteTxnMarkersRequest& reques
   }
   std::erase_if(written, [](const WrittenMarker& marker) { return marker.answer->error_code != KafkaError::kNone; });
   co_await WaitForHighWatermark(written, kReplicationMax, delayed, client);
-  JoinResultsByProducer(response);
+  MergeResultsByProducer(response);
 }
 
 }  // namespace slipstream

@@ -19,6 +19,7 @@ namespace {
 constexpr size_t kTopicsNamed = 3;
 // The controller knows new partitions before the broker that gives the metadata.
 constexpr std::chrono::seconds kMetadataLagMax{60};
+constexpr std::chrono::seconds kBrokerRestartMax{60};
 
 absl::Status AsRefusal(absl::string_view text, bool may_pass) {
   return may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
@@ -168,15 +169,15 @@ void TopicSync::Refused(const std::string& topic, absl::string_view what, KafkaE
 bool TopicSync::MayAwaitBroker(const std::string& topic) {
   // The metadata lists a broker during its controlled shutdown, but the controller no longer counts it.
   if (std::ssize(target_.metadata().brokers) < std::max<int>(2, config_.replication_factor) &&
-      !lacks_broker_.contains(topic))
+      !lacks_broker_since_.contains(topic))
     return false;
   const auto now = std::chrono::steady_clock::now();
-  return now - lacks_broker_.try_emplace(topic, now).first->second < kMetadataLagMax;
+  return now - lacks_broker_since_.try_emplace(topic, now).first->second < kBrokerRestartMax;
 }
 
 void TopicSync::ForgetRefusal(const std::string& topic) {
   refused_.erase(topic);
-  lacks_broker_.erase(topic);
+  lacks_broker_since_.erase(topic);
 }
 
 void TopicSync::ReportQuota() {

@@ -54,7 +54,7 @@ class TopicSync {
   // `what` is refused, as in "to create topic orders".
   void Refused(const std::string& topic, absl::string_view what, KafkaError error,
                const std::optional<std::string>& why);
-  // Returns whether a lack of brokers may be due to a restart. That explains it for a minute.
+  // Returns whether a restart may explain a lack of brokers: for a minute from the first call with this topic.
   bool MayAwaitBroker(const std::string& topic);
   void ForgetRefusal(const std::string& topic);
   void ReportQuota();
@@ -67,8 +67,8 @@ class TopicSync {
   std::map<std::string, CopiedSettings> created_;  // topics of the target
   // Since when the target says that these have their partitions already.
   std::map<std::string, std::chrono::steady_clock::time_point> maybe_grown_;
-  std::map<std::string, std::chrono::steady_clock::time_point> lacks_broker_;  // since when, for these topics
-  std::optional<DescribedSettings> defaults_while_throttled_;                  // of new topics at the target
+  std::map<std::string, std::chrono::steady_clock::time_point> lacks_broker_since_;  // by topic
+  std::optional<DescribedSettings> defaults_while_throttled_;                        // of new topics at the target
   // What was reported, by the target's names.
   std::map<std::string, absl::Status> refused_;
   std::set<std::string> with_more_partitions_;
