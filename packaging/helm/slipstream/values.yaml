@@ -88,9 +88,11 @@ store:  # backup and restore
 backup:
   keep: ""  # such as 30d; without it nothing is deleted
   check:  # a CronJob that runs `restore --check` on the backup's store; monitoring.alerts reports a failure, with kube-state-metrics
-    schedule: ""  # such as "0 3 1 * *"
+    schedule: ""  # such as "0 3 * * *"
     maxAge: 2h  # it fails if the newest restore point is older, so keep this above the backup's interval.ms; "": no limit
-    extraArgs: []  # such as --scrub=30d
+    # By default a check downloads the whole newest restore point.
+    # With --scrub=30d it reads today's thirtieth of all kept objects instead, and so needs a daily schedule.
+    extraArgs: []
     activeDeadlineSeconds: 86400  # a check fails after this time, so that one that hangs does not block the next
 
 restore:

@@ -321,6 +321,18 @@ class ValuesTest(ProgramTestCase):
         for check, expected in ({}, ["2h"]), ({"maxAge": "2d"}, ["2d"]), ({"extraArgs": ["--max-age=1h"]}, ["1h"]), ({"maxAge": ""}, []):
             self.assertEqual(flag_values(self.render(BACKUP | {"backup": {"check": {"schedule": "@daily"} | check}}), "CronJob", "max-age"), expected)
 
+    def test_a_scrub_needs_a_daily_schedule(self):
+        def values(schedule, *args):
+            return BACKUP | {"backup": {"check": {"schedule": schedule, "extraArgs": args}}}
+
+        example = re.search(r'schedule: ""  # such as "(.*)"', (CHART / "values.yaml").read_text())[1]
+        for schedule in example, "@daily", "@hourly", "@every 24h", "0 */6 ? * */1", " 30 1,13  * * * ":
+            self.assertEqual(flag_values(self.render(values(schedule, "--scrub=30d")), "CronJob", "scrub"), ["30d"])
+        for schedule in "0 3 1 * *", "0 3 */2 * *", "0 3 * 1 *", "* * * * 1-5", "@weekly", "@every 25h":
+            self.render(values(schedule))
+            for args in ["--scrub=30d"], ["--scrub", "30d"]:
+                self.assert_refused(values(schedule, *args), "schedule must be daily")
+
     def test_the_check_has_a_deadline_and_prefers_the_backups_node(self):
         objects = self.render(BACKUP | {"volume": {"existingClaim": "c"}})
         self.assertEqual(spec_of(objects, "CronJob")["activeDeadlineSeconds"], 86400)

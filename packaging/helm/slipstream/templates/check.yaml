@@ -10,6 +10,10 @@
 {{- if and .Values.backup.check.maxAge (not (include "slipstream.isInExtraArgs" (list $values "max-age"))) }}
   {{- $_ := set $values "extraArgs" (append $values.extraArgs (print "--max-age=" .Values.backup.check.maxAge)) }}
 {{- end }}
+{{- $daily := `^(@(daily|midnight|hourly)|@every +((1?\d|2[0-4])h|\d{1,3}m)|((CRON_)?TZ=\S+ +)?\S+ +\S+( +[*?](/1)?){3})$` }}
+{{- if and (include "slipstream.isInExtraArgs" (list $values "scrub")) (not (regexMatch $daily (trim .Values.backup.check.schedule))) }}
+  {{- fail "--scrub reads only today's share of the backup, so backup.check.schedule must be daily; end it with * * *, as in \"0 3 * * *\"" }}
+{{- end }}
 {{- $_ := set $values.restore "at" "" }}
 {{- range list "topics" "excludeTopics" "groups" "sidecars" }}{{ $_ := set $values . list }}{{ end }}
 {{- $_ := set $values "settings" dict }}
