@@ -16,7 +16,7 @@ sys.path[:0] = [str(TESTS / "support")]
 
 from ports import free_port_range  # noqa: E402
 from probes import probe  # noqa: E402
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program, wait_until  # noqa: E402
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program, wait_until  # noqa: E402
 
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
@@ -316,6 +316,21 @@ class ValuesTest(ProgramTestCase):
         for kind in "Deployment", "CronJob":
             self.check(EXIT_DONE, *self.command_of(objects, kind))
         self.check(EXIT_DIVERGENCE, *(each.replace("--max-age=2h", "--max-age=1ms") for each in self.command_of(objects, "CronJob")))
+
+    def test_the_check_misses_only_topics_that_its_arguments_name(self):
+        example = re.search(r'"(--topic=.*?)"', (CHART / "values.yaml").read_text())[1]
+        topics = ["orders", "payments", "other", "__own"]
+        source = self.lead(*(f"--generate={each}:1:10kB" for each in topics))
+        for excluded, code in ([], EXIT_DONE), (["payments"], EXIT_CANNOT_START):
+            values = BACKUP | {"source": source, "http": {"host": "127.0.0.1", "port": free_port_range(1)}, "volume": {"existingClaim": "c"},
+                               "topics": [*topics, "later.*"], "excludeTopics": excluded,
+                               "extraArgs": ["--until=caught-up", f"--to={self.work}/named-{code}"]}
+            objects = self.render(values)
+            self.check(EXIT_DONE, *self.command_of(objects, "Deployment"))
+            self.assertIn(f"{len(topics) - len(excluded)} topics", self.check(EXIT_DONE, *self.command_of(objects, "CronJob")).stdout)
+            named_check = self.render(values | {"backup": {"check": {"schedule": "@daily", "extraArgs": [example]}}})
+            run = self.check(code, *self.command_of(named_check, "CronJob"))
+            self.assertIn("matches 'payments'" if excluded else f"{len(topics)} topics", run.stdout + run.stderr)
 
     def test_the_check_has_one_age_limit(self):
         for check, expected in ({}, ["2h"]), ({"maxAge": "2d"}, ["2d"]), ({"extraArgs": ["--max-age=1h"]}, ["1h"]), ({"maxAge": ""}, []):
