@@ -9,6 +9,7 @@ import sys
 import tempfile
 import unittest
 
+import yaml
 from paths import PACKAGING, TESTS
 
 PROMTOOL = pathlib.Path(sys.executable).parent / "promtool"  # scripts/setup test installs it
@@ -79,9 +80,61 @@ class AlertsTest(unittest.TestCase):
                          ("10m", general.replace("|SlipstreamNoAudit", ""))]
         checks = [{"eval_time": time, "expr": expression, "exp_samples": []} for time, expression in must_be_empty]
         checks.append({"eval_time": "20m", "expr": "count(is_good)", "exp_samples": [{"labels": "{}", "value": len(list(cases()))}]})
+        self.run_promtool(PACKAGING / "monitoring" / "prometheus-rules.yml", [{"interval": "5m", "input_series": series, "promql_expr_test": checks}])
+
+    def test_a_failed_check_needs_no_metrics_of_its_backup(self):
+        def cronjob(name, active=0, succeeded=None):
+            values = {"last_schedule_time": 1000, "active": active} | ({"last_successful_time": succeeded} if succeeded else {})
+            return {f'kube_cronjob_status_{metric}{{namespace="NAMESPACE",cronjob="{name}"}}': f"{value}x320" for metric, value in values.items()}
+
+        def pod(name, values="1x320", metric="info", container="slipstream", namespace="NAMESPACE"):
+            own = f'namespace="{namespace}",pod="{name}"'
+            return {f'kube_pod_container_{metric}{{{own},container="{container}"}}': values, f'kube_pod_owner{{{own},owner_kind="Job"}}': values}
+
+        name, longest = "bk-check-29000000-x7k2p", 46 * "a" + "-check"
+        self.expect_in_kubernetes("SlipstreamCheckFailed", "26h", {
+            "of this release": (True, cronjob("CRONJOB")),
+            "of another release": (True, cronjob("bk-check") | pod(name)),
+            "after an earlier success": (True, cronjob("bk-check", succeeded=900) | pod(name)),
+            "truncated name of the pod": (True, cronjob(longest) | pod(f"{longest}-29000x7k2p")),
+            "never scheduled, and deleted": (True, cronjob("bk-check") | pod(name, "1x2 stale", "resource_requests")),
+            "no pod": (True, cronjob("bk-check") | {'slipstream_backup_age_seconds{namespace="NAMESPACE",job="bk"}': "5x320"}),
+            "passed": (False, cronjob("CRONJOB", succeeded=1100) | cronjob("bk-check", succeeded=1100) | pod(name)),
+            "running": (False, cronjob("CRONJOB", active=1) | cronjob("bk-check", active=1) | pod(name)),
+            "of another program": (False, cronjob("bk-check") | pod(name, container="other") | pod(name, namespace="other"))})
+
+    def test_a_pod_that_serves_no_metrics_raises_an_alert(self):
+        def pod(ready="0x6", phase="Running", owner="ReplicaSet", container="slipstream"):
+            own = 'namespace="n",pod="p"'
+            statuses = {"info": "1x6", "status_ready": ready} if ready else {"resource_requests": "1x6"}
+            return ({f'kube_pod_container_{metric}{{{own},container="{container}"}}': values for metric, values in statuses.items()}
+                    | {f'kube_pod_status_phase{{{own},phase="{each}"}}': f"{int(each == phase)}x6" for each in ("Pending", "Running", "Failed")}
+                    | {f'kube_pod_owner{{{own},owner_kind="{owner}"}}': "1x6"})
+
+        self.expect_in_kubernetes("SlipstreamPodNotReady", "20m", {
+            "exits at once": (True, pod()),
+            "never scheduled": (True, pod(ready=None, phase="Pending", owner="StatefulSet")),
+            "ready": (False, pod(ready="1x6")),
+            "restarting": (False, pod(ready="1 1 1 0 0")),
+            "evicted": (False, pod(phase="Failed")),
+            "of a Job": (False, pod(owner="Job")),
+            "of another program": (False, pod(container="other")),
+            "waits for a cluster": (False, pod() | {'slipstream_starting{namespace="n",pod="p"}': "1x6"})})
+
+    def expect_in_kubernetes(self, alert, time, situations):
+        """Each situation says whether the chart's alert fires at this time, and has the values of its series, one every 5 minutes."""
+        tests = [{"name": name, "interval": "5m", "input_series": [{"series": each, "values": values} for each, values in series.items()],
+                  "promql_expr_test": [{"eval_time": time, "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
+                                        "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if fires else []}]}
+                 for name, (fires, series) in situations.items()]
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
-            json.dump({"rule_files": [str(PACKAGING / "monitoring" / "prometheus-rules.yml")], "evaluation_interval": "5m",
-                       "tests": [{"interval": "5m", "input_series": series, "promql_expr_test": checks}]}, file)
+            json.dump({"groups": [yaml.safe_load((PACKAGING / "helm" / "slipstream" / "files" / "kubernetes-rules.yml").read_text())]}, file)
+            file.flush()
+            self.run_promtool(file.name, tests)
+
+    def run_promtool(self, rules, tests):
+        with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+            json.dump({"rule_files": [str(rules)], "evaluation_interval": "5m", "tests": tests}, file)
             file.flush()
             result = subprocess.run([PROMTOOL, "test", "rules", file.name], capture_output=True, text=True, timeout=300, check=False)
         self.assertEqual(result.returncode, 0, (result.stdout + result.stderr)[:5000])

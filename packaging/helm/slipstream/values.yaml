@@ -127,7 +127,7 @@ resources:
 
 monitoring:
   serviceMonitor: false  # these two need the Prometheus operator
-  alerts: false  # they cover all releases, so one release is enough
+  alerts: false  # they cover all releases, so one release is enough. Two of them need kube-state-metrics
   dashboard: false  # a ConfigMap for Grafana's sidecar
   labels: {}  # of these three, for Prometheus' selectors
 

@@ -248,7 +248,7 @@ class ValuesTest(ProgramTestCase):
     def test_long_and_illegal_aliases_get_distinct_legal_names(self):
         aliases = [f"{stem}-{number}" for stem in ("orders-backup-eu-west", "kafka-backup-production-europe", 70 * "a") for number in (1, 2)]
         aliases += ["west_backup", "west-backup"]
-        of_cronjob, of_service = re.findall(r'label_replace\(.*"(\(.*)"\)', (CHART / "files" / "check-rules.yml").read_text())
+        of_cronjob, of_service = re.findall(r'"stem", .*"(\(.*)"\)', (CHART / "files" / "kubernetes-rules.yml").read_text())
         for release in "rel", "platform-kafka-disaster-recovery":
             objects = self.render(dict.fromkeys(aliases, BACKUP), self.parent(*aliases), release=release)
             self.assertEqual(len({(each["kind"], each["metadata"]["name"]) for each in objects}), len(objects))
@@ -358,6 +358,12 @@ class ValuesTest(ProgramTestCase):
     def test_the_alerts_include_the_check(self):
         groups = spec_of(self.render(LEAST | {"monitoring": {"alerts": True}}), "PrometheusRule")["groups"]
         self.assertLessEqual({"SlipstreamDown", "SlipstreamCheckFailed"}, {rule["alert"] for group in groups for rule in group["rules"]})
+
+    def test_the_alert_names_the_cronjob_of_its_release(self):
+        for values, release in (BACKUP, "rel"), (BACKUP, 53 * "a"), (LEAST, "rel"):
+            objects = self.render(values | {"monitoring": {"alerts": True}}, release=release, namespace="copies")
+            rules = {rule["alert"]: rule["expr"] for group in spec_of(objects, "PrometheusRule")["groups"] for rule in group["rules"]}
+            self.assertIn(f'{{namespace="copies",cronjob="{"".join(named(objects, "CronJob"))}"}}', rules["SlipstreamCheckFailed"])
 
     def test_the_log_format_applies_to_restore_and_the_check(self):
         for kind, values in ("Job", BACKUP | {"command": "restore"}), ("CronJob", BACKUP):

@@ -73,6 +73,13 @@ A name that is too long or has illegal characters gets a hash. The release's nam
 {{- include "slipstream.shortened" (list (default $name .Values.fullnameOverride) 52) | trimSuffix "-" }}
 {{- end }}
 
+{{/* The name of the CronJob that checks a backup, or "" if the release has none. */}}
+{{- define "slipstream.checkName" -}}
+{{- if and (eq .Values.command "backup") .Values.backup.check.schedule }}
+  {{- include "slipstream.shortened" (list (include "slipstream.name" .) 46) }}-check
+{{- end }}
+{{- end }}
+
 {{- define "slipstream.selector" -}}
 app.kubernetes.io/name: {{ include "slipstream.shortened" (list (print (include "slipstream.chartName" .) (empty .IsCheck | ternary "" "-check")) 63) }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

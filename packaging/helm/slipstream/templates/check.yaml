@@ -1,10 +1,10 @@
 {{- /* The scheduled check of a backup is a `restore --check` with the backup's store and service account. */}}
-{{- if and (eq .Values.command "backup") .Values.backup.check.schedule }}
-{{- $name := include "slipstream.name" . }}
+{{- $name := include "slipstream.checkName" . }}
+{{- if $name }}
 {{- $values := deepCopy .Values }}
 {{- $_ := set $values "command" "restore" }}
 {{- $_ := set $values "nameOverride" (include "slipstream.chartName" .) }}
-{{- $_ := set $values "fullnameOverride" (print (include "slipstream.shortened" (list $name 46)) "-check") }}
+{{- $_ := set $values "fullnameOverride" $name }}
 {{- $_ := set $values "serviceAccount" (dict "name" (include "slipstream.accountName" .)) }}
 {{- $_ := set $values "extraArgs" (prepend .Values.backup.check.extraArgs "--check") }}
 {{- if and .Values.backup.check.maxAge (not (include "slipstream.isInExtraArgs" (list $values "max-age"))) }}

@@ -29,7 +29,9 @@ spec:
   {{- end }}
   {{- end }}
   {{- end }}
-  {{- $_ := set $rules "groups" (append $rules.groups (.Files.Get "files/check-rules.yml" | fromYaml)) }}
+  {{- $own := printf "namespace=%q,cronjob=%q" .Release.Namespace (include "slipstream.checkName" .) }}
+  {{- $ofKubernetes := .Files.Get "files/kubernetes-rules.yml" | replace `namespace="NAMESPACE",cronjob="CRONJOB"` $own | fromYaml }}
+  {{- $_ := set $rules "groups" (append $rules.groups $ofKubernetes) }}
   {{- toYaml $rules | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
