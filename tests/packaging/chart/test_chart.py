@@ -117,6 +117,11 @@ class ChartTest(KafkaTestCase):
         restore = self.run_pod(pod)
         self.assertEqual(restore.wait(), EXIT_DONE, restore)
         self.assertEqual(self.target.driver.end_offsets("restored.orders"), self.driver.end_offsets("orders"))
+        [pod] = self.install("retention", command="restore", target={"bootstrapServers": self.target.bootstrap}, store=store, topics=["orders"],
+                             extraArgs=["--topic-prefix=restored.", "--apply-retention"])
+        applying = self.run_pod(pod)
+        self.assertEqual(applying.wait(), EXIT_DONE, applying)
+        self.assertIn("restored.orders: retention", applying.stdout)
 
     def test_with_its_own_defaults_a_mirror_copies_what_the_flags_would(self):
         address = f"127.0.0.1:{free_port_range(1)}"
