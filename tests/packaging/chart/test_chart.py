@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 import sys
 import textwrap
@@ -206,6 +207,19 @@ class ChartTest(KafkaTestCase):
         self.wait_while_running(run, lambda: self.status(self.address_of(pod))["caught_up"] == 4, "the copy", 0.2)
         self.assertEqual(run.terminate(), EXIT_DONE, run)
         self.verify(self.work / "follow-0" / "data" / "copy", "orders")
+
+    def test_an_upgrade_accepts_the_kind_in_the_claim_template(self):
+        """The template is immutable, and had neither apiVersion nor kind in the chart's first release."""
+        earlier = shutil.copytree(CHART, self.work / "earlier")
+        workload = earlier / "templates" / "workload.yaml"
+        text, count = re.subn(r"- apiVersion: v1.*\n +kind: PersistentVolumeClaim\n +", "- ", workload.read_text())
+        self.assertEqual(count, 1)
+        workload.write_text(text)
+        values = json.dumps(LEAST | {"command": "follow", "topics": ["orders"]})
+        for chart in earlier, CHART:
+            self.kubernetes.call("helm", "upgrade", "--install", "claim", chart, "--values=-", text=values)
+        [template] = self.kubernetes.get("statefulset", "claim")["spec"]["volumeClaimTemplates"]
+        self.assertEqual((template["apiVersion"], template["kind"]), ("v1", "PersistentVolumeClaim"))
 
     def test_a_pod_outlasts_a_cluster_that_is_down_and_a_new_password(self):
         address, keys = f"127.0.0.1:{free_port_range(1)}", make_certificates(self.work / "keys")

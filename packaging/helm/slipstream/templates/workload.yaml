@@ -22,7 +22,9 @@ spec:
   podManagementPolicy: Parallel  # so that an upgrade also replaces a pod that is not ready
   {{- if not .Values.volume.existingClaim }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1  # the API server adds these two, and Argo CD would report a difference
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
