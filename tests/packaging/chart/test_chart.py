@@ -135,7 +135,8 @@ class ChartTest(KafkaTestCase):
         self.expect_probes(run, pod, 200, 200)
         self.wait_while_running(run, lambda: self.status(self.address_of(pod))["caught_up"] == 2, "both topics", 0.5)
         for topic in topics:
-            self.check(EXIT_DONE, "verify", f"kafka://{address}/{topic}", f"kafka://{self.target.bootstrap}", "--topic-prefix=east.", "--records")
+            self.check(EXIT_DONE, "verify", f"kafka://{address}/{topic}", f"kafka://{self.target.bootstrap}/{topic}",
+                       "--topic-prefix=east.", "--records")
         self.assertNotIn("has no effect", "".join(json.loads(line)["text"] for line in run.stderr.splitlines()))
 
     def test_a_keystore_and_several_cas(self):
