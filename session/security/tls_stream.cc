@@ -12,6 +12,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <memory>
 
 #include "log/check.h"
 #include "session/security/distinguished_name.h"
@@ -153,16 +154,20 @@ std::string ExplainWrongCertificate(const std::string& names, long why, const st
   }
 }
 
-// When the next handshake of this thread's servers may go on.
-thread_local std::chrono::steady_clock::time_point next_handshake;
+// The event loop that has had a handshake in its current pass. A function in its queue owns this.
+thread_local std::weak_ptr<asio::any_io_executor> turn_taken_in;
 
 // A handshake takes about a millisecond of computing. Waits until the event loop has looked for other requests since
 // the last one, so that many new clients do not hold up those who are connected.
 asio::awaitable<void> WaitForTurn(asio::any_io_executor executor) {
-  while (std::chrono::steady_clock::now() < next_handshake) co_await asio::post(executor, asio::use_awaitable);
-  // The time counts only if the event loop ends before it calls the function.
-  next_handshake = std::chrono::steady_clock::now() + std::chrono::milliseconds(10);
-  asio::post(executor, [] { next_handshake = {}; });
+  const auto is_taken = [&executor] {
+    const std::shared_ptr<asio::any_io_executor> taken = turn_taken_in.lock();
+    return taken != nullptr && *taken == executor;
+  };
+  while (is_taken()) co_await asio::post(executor, asio::use_awaitable);
+  auto turn = std::make_shared<asio::any_io_executor>(executor);
+  turn_taken_in = turn;
+  asio::post(executor, [turn = std::move(turn)] {});
 }
 
 }  // namespace
