@@ -1,5 +1,6 @@
 #include "tool/doctor/cluster_listing.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include "fetcher/client/partition_reader.h"
 #include "log/status.h"
 #include "mirror/groups/missed_groups.h"
+#include "mirror/position/checkpoint_store.h"
 #include "session/admin/ask_at_once.h"
 #include "settings/printable.h"
 #include "tool/output/amounts.h"
@@ -26,6 +28,7 @@ namespace {
 struct ClusterContents {
   PartitionReader::Offsets starts, ends;
   std::map<TopicPartition, int64_t> bytes;  // of those whose leaders show them
+  absl::Status sizes_failure;               // why others are missing
   GroupsWithOffsets groups;
 };
 
@@ -61,12 +64,16 @@ asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientC
   reader.Close();
   const auto ask_sizes = [&](BrokerId leader) -> asio::awaitable<absl::Status> {
     SLIP_CO_ASSIGN_OR_RETURN(auto sizes, co_await admin.ReadLogSizes(leader, by_leader[leader]));
+    if (sizes.empty())
+      contents.sizes_failure.Update(absl::PermissionDeniedError(
+          "a broker does not show them; DescribeLogDirs needs the permission DESCRIBE on the cluster"));
     contents.bytes.merge(sizes);
     co_return absl::OkStatus();
   };
   std::vector<BrokerId> leaders = admin.LiveBrokers();
   std::erase_if(leaders, [&](BrokerId broker) { return !by_leader.contains(broker); });
-  (co_await AskAtOnce(checkup.io(), std::move(leaders), ask_sizes)).IgnoreError();  // hosted clusters show no sizes
+  const absl::Status asked = co_await AskAtOnce(checkup.io(), std::move(leaders), ask_sizes);
+  contents.sizes_failure.Update(asked);  // the list does not fail for it, because hosted clusters show no sizes
   co_return contents.groups.incomplete;
 }
 
@@ -114,11 +121,13 @@ std::vector<std::string> PrintListedGroups(ClusterContents& contents, bool json)
       }
     if (partitions == 0) continue;
     printed.push_back(group.group_id);
+    const bool is_ours = absl::StartsWith(group.group_id, kMirrorGroups);  // it keeps notes, and reads nothing
+    if (is_ours) lag.Add(std::nullopt);
     if (!std::exchange(has_head, true)) PrintTo(stdout, "\n{:>16} {:>14}\n", "partitions", "lag");
     if (json)
       PrintJsonLine({{"type", "group"}, {"group", group.group_id}, {"partitions", partitions}, {"lag", lag.AsJson()}});
     else
-      PrintTo(stdout, "group {:>10} {:>14}  {}\n", partitions, lag.AsText(), Printable(group.group_id));
+      PrintTo(stdout, "group {:>10} {:>14}  {}\n", partitions, is_ours ? "-" : lag.AsText(), Printable(group.group_id));
   }
   return printed;
 }
@@ -142,6 +151,7 @@ absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, 
   for (const std::string& topic : topics)
     failure.Update(PrintListedTopic(topic, checkup.metadata().topics.at(topic), contents, json));
   const std::vector<std::string> printed = PrintListedGroups(contents, json);
+  if (!contents.sizes_failure.ok()) PrintTrouble(absl::StrCat("sizes are missing: ", contents.sizes_failure.message()));
   if (asked.ok() && !groups.MatchesAll())
     for (const std::string& sentence : ExplainMissedGroups(groups, printed, "in these topics")) PrintTrouble(sentence);
   failure.Update(Annotate(asked, "groups are missing from the list"));
