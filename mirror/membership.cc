@@ -50,6 +50,7 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
     if (tasks_.cancelled()) break;
     if (may_go_alone && (absl::IsPermissionDenied(joined) || absl::IsUnimplemented(joined)))
       co_return co_await CopyAlone(joined);
+    join_failure_ = Annotate(joined, absl::StrCat("cannot join group ", group_id_));
     const bool lasts = std::chrono::steady_clock::now() - last_joined > kSessionTimeout;
     if (!IsRetriable(joined) || lasts) failure.Note(joined);
     if (!joined.ok()) {

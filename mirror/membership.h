@@ -33,6 +33,10 @@ class Membership {
     virtual ~Events() = default;
     // Returns text that tells PartitionsOf of another member which topics this one copies.
     virtual std::string Selection() const = 0;
+    // Returns text that tells other members for which consumer groups this one copies offsets.
+    virtual std::string GroupSelection() const = 0;
+    // Called with each assignment. See ShareGrant::with_other_groups.
+    virtual void OnOtherGroups(const std::vector<MemberSelection>& members) = 0;
     // `selection`: of any member; "": not known, because it is of an earlier release.
     virtual std::vector<TopicPartition> PartitionsOf(const std::string& selection) const = 0;
     // From now on this member copies these partitions, and no others.
@@ -73,6 +77,7 @@ class Membership {
   bool agrees_on_names() const { return is_alone_ || (!refused_since_ && (generation_ >= 0 || !names_.has_rules())); }
   // Returns an error if they have other rules, and have lived for longer than a killed mirror stays a member.
   absl::Status CheckAgreement() const;
+  const absl::Status& join_failure() const { return join_failure_; }  // of the last try
 
  private:
   enum class Phase : uint8_t {
@@ -123,6 +128,7 @@ class Membership {
   AsyncEvent given_up_;
   std::shared_ptr<Connection> coordinator_;
   std::string member_id_;
+  absl::Status join_failure_;
   std::map<std::string, size_t>
       others_;  // selections that differ from ours, with their partitions; for the leader only
   int32_t generation_ = -1;

@@ -25,6 +25,19 @@ bool IsSticky(const JoinGroupResponse& joined) {
   return absl::StartsWith(joined.protocol_name.value_or(""), kStickyProtocol);
 }
 
+// Returns ShareGrant::with_other_groups for the member `own`. `selections` and `shares`: by member.
+std::vector<MemberSelection> ListWithOtherGroups(const MemberSelection& own, const std::vector<ShareKey>& wanted,
+                                                 const std::vector<MemberSelection>& selections,
+                                                 const std::vector<Share>& shares) {
+  std::vector<MemberSelection> found;
+  for (size_t i = 0; i < selections.size(); ++i) {
+    const MemberSelection& other = selections[i];
+    if (other.groups.empty() || other.groups == own.groups || std::ranges::find(found, other) != found.end()) continue;
+    if (std::ranges::any_of(wanted, [&](ShareKey key) { return shares[i].contains(key); })) found.push_back(other);
+  }
+  return found;
+}
+
 }  // namespace
 
 asio::awaitable<absl::Status> Membership::Rebalance() {
@@ -44,6 +57,7 @@ asio::awaitable<absl::Status> Membership::Rebalance() {
   SLIP_CO_ASSIGN_OR_RETURN(std::vector<TopicPartition> partitions, DecodeShare(*assignment));
   phase_ = Phase::kSettled;
   session_pause_.Interrupt();
+  events_.OnOtherGroups({});  // these protocols do not say it
   events_.OnAssigned(std::move(partitions));
   co_return absl::OkStatus();
 }
@@ -57,6 +71,7 @@ JoinGroupRequest Membership::NextJoinRequest(bool is_closed) {
   request.rebalance_timeout_ms = static_cast<int32_t>(kRebalanceTimeout.count());
   request.protocol_type = kProtocolType;
   ShareClaim claim{.round = round_, .is_closed = is_closed, .selection = events_.Selection(), .share = {}};
+  claim.groups = events_.GroupSelection();
   if (granted_) {
     claim.share = events_.HeldShare();
     claim.share.insert(granted_->promised.begin(), granted_->promised.end());
@@ -152,6 +167,8 @@ absl::StatusOr<std::vector<SyncGroupAssignment>> Membership::AssignSticky(const 
   std::map<std::string, std::vector<ShareKey>> wanted;  // by selection
   std::vector<ShareMember> claims;
   claims.reserve(members.size());
+  std::vector<MemberSelection> selections;
+  selections.reserve(members.size());
   ShareGrant grant;
   for (const JoinedMember& member : members) {
     SLIP_ASSIGN_OR_RETURN(ShareClaim claim, DecodeClaim(member.metadata));
@@ -159,15 +176,17 @@ absl::StatusOr<std::vector<SyncGroupAssignment>> Membership::AssignSticky(const 
     if (is_new) std::ranges::transform(WantedBy(claim.selection), std::back_inserter(keys->second), ShareKeyOf);
     grant.was_closed = grant.was_closed || claim.is_closed;
     claims.push_back({keys->second, std::move(claim.share)});
+    selections.push_back({claim.selection, claim.groups});
   }
-  std::vector<Share> shares = ShareOut(claims);
+  const std::vector<Share> shares = ShareOut(claims);
   grant.is_final = !grant.was_closed && std::ranges::all_of(shares, [](const Share& share) {
     return std::ranges::all_of(share, [](const auto& entry) { return entry.second.is_held; });
   });
   std::vector<SyncGroupAssignment> assignments;
   assignments.reserve(members.size());
   for (size_t i = 0; i < members.size(); ++i) {
-    grant.share = std::move(shares[i]);
+    grant.share = shares[i];
+    grant.with_other_groups = ListWithOtherGroups(selections[i], claims[i].wanted, selections, shares);
     assignments.push_back({members[i].member_id, EncodeGrant(grant)});
   }
   return assignments;
@@ -197,6 +216,7 @@ asio::awaitable<void> Membership::TakeGrant(ShareGrant grant) {
   granted_ = std::move(granted);
   phase_ = Phase::kRebalancing;
   session_pause_.Interrupt();
+  events_.OnOtherGroups(grant.with_other_groups);
   co_await events_.ChangeShare(grant.share);
   if (grant.is_final && phase_ == Phase::kRebalancing) phase_ = Phase::kSettled;
 }

@@ -44,7 +44,9 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
                  return found == partitions_.end() ? nullptr : found->second.get();
                },
            .checkpoint_of =
-               [this](const MirroredPartition& partition) { return control_.checkpoints().CheckpointNow(partition); }},
+               [this](const MirroredPartition& partition) { return control_.checkpoints().CheckpointNow(partition); },
+           .find_skipped_topic =
+               [this](const FetchedOffsetsOfGroup& group) { return roster_.FindSkippedTopic(group); }},
           mirror_maker_topics_, notice_),
       purges_(tasks_, config_, clusters_, partitions_, control_.checkpoints(), preparer_.directions(), groups_,
               notice_),
@@ -336,6 +338,7 @@ absl::StatusOr<size_t> Mirror::SetPaused(const TopicPatterns& topics, bool pause
 }
 
 void Mirror::Apply(const MirrorConfig& config) {
+  const std::string groups_before = roster_.GroupSelection();
   config_.topics = config.topics;
   config_.exclude = config.exclude;
   if (config_.groups.size() > 0 && config.groups.size() > 0) {  // copying offsets begins and ends with the run
@@ -350,6 +353,10 @@ void Mirror::Apply(const MirrorConfig& config) {
   if (std::exchange(config_.selection, config.selection) != config.selection) {
     clusters_.subscription().Select(config.topics, config.exclude);
     roster_.OnSelectionChanged();
+  }
+  if (roster_.GroupSelection() != groups_before) {
+    roster_.OnSelectionChanged();
+    groups_.BeginPassSoon();
   }
   clusters_.WantRefresh();
 }

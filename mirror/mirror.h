@@ -67,6 +67,10 @@ class Mirror final : private Subscription::Events {
   const MirroredPartitions& partitions() const { return partitions_; }
   // Returns false while mirrors that share the partitions have not agreed who copies which.
   bool has_share() const { return roster_.membership() == nullptr || roster_.membership()->has_share(); }
+  // Returns why the last try to join these mirrors has failed.
+  absl::Status JoinFailure() const {
+    return roster_.membership() == nullptr ? absl::OkStatus() : roster_.membership()->join_failure();
+  }
   size_t CountElsewhere() const;  // selected partitions that other mirrors copy
   const std::map<std::string, MirroredGroup>& groups() const { return groups_.groups(); }
   const AuditWatch& audit() const { return audit_.watch(); }

@@ -11,6 +11,7 @@
 #include "mirror/mirror_totals.h"
 #include "mirror/sharing/partition_loads.h"
 #include "mirror/topics/topic_preparer.h"
+#include "session/wire/messages/offset_fetch.h"
 
 namespace slipstream {
 
@@ -32,6 +33,10 @@ class PartitionRoster : private Membership::Events {
   bool awaits_creation() const { return awaits_creation_; }  // the target does not have all partitions yet
   const Membership* membership() const { return membership_ ? &*membership_ : nullptr; }
   MirrorTotals Totals() const;
+  std::string GroupSelection() const override;
+  // Returns a topic that this mirror shares with one that skips the group, if the group has an offset in a partition of
+  // it that is not copied here.
+  std::optional<std::string> FindSkippedTopic(const FetchedOffsetsOfGroup& group) const;
 
   void Start();  // its tasks run until the owner is cancelled
   void BeginNothingMore() { is_ending_ = true; }
@@ -55,6 +60,7 @@ class PartitionRoster : private Membership::Events {
 
   std::string Selection() const override { return config_.selection; }
   std::vector<TopicPartition> PartitionsOf(const std::string& selection) const override;
+  void OnOtherGroups(const std::vector<MemberSelection>& members) override;
   void OnAssigned(std::vector<TopicPartition> partitions) override;
   asio::awaitable<void> EndCopying() override { return control_.EndCopying(); }
   Share HeldShare() override;
@@ -73,6 +79,7 @@ class PartitionRoster : private Membership::Events {
   std::optional<Membership> membership_;  // nullopt: this mirror copies all
   // Of mirrors that share the partitions, by their texts. Parsed once, because they are used at each refresh.
   mutable std::map<std::string, absl::StatusOr<MirrorConfig>> others_selections_;
+  std::vector<MirrorConfig> with_other_groups_;  // what the members of ShareGrant::with_other_groups select
   PartitionLoads loads_;
   MirroredTopics listed_;   // at the last Update; only with a membership
   MirrorTotals forgotten_;  // bytes and records of partitions that are gone

@@ -1,12 +1,15 @@
 // The part of PartitionRoster that takes and gives up partitions as the group of mirrors shares them.
 #include <absl/container/flat_hash_set.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "log/status.h"
+#include "mirror/groups/group_rules.h"
 #include "mirror/partition_roster.h"
 
 namespace slipstream {
@@ -24,7 +27,56 @@ absl::StatusOr<MirrorConfig> ParseSelection(const std::string& text) {
   return config;
 }
 
+// A group selection has three lines: where the offsets go, `groups` and `groups_exclude`.
+constexpr char kOffsetsToCommits[] = "commits,", kOffsetsToCheckpoints[] = "checkpoints,";
+
+std::string JoinGroupPatterns(const TopicPatterns& patterns) {
+  return absl::StrJoin(patterns.FindMisses({}).value_or(std::vector<std::string>()), ",");  // without names all miss
+}
+
+absl::StatusOr<MirrorConfig> ParseMemberSelection(const MemberSelection& member) {
+  SLIP_ASSIGN_OR_RETURN(MirrorConfig config, ParseSelection(member.topics));
+  const std::pair<std::string, std::string> lines = absl::StrSplit(member.groups, absl::MaxSplits('\n', 1));
+  config.commit_group_offsets = absl::StrContains(lines.first, kOffsetsToCommits);
+  config.mirror_maker.checkpoints = absl::StrContains(lines.first, kOffsetsToCheckpoints);
+  SLIP_ASSIGN_OR_RETURN(const MirrorConfig patterns, ParseSelection(lines.second));
+  config.groups = patterns.topics;
+  config.groups_exclude = patterns.exclude;
+  return config;
+}
+
 }  // namespace
+
+std::string PartitionRoster::GroupSelection() const {
+  return absl::StrCat(config_.commit_group_offsets ? kOffsetsToCommits : "",
+                      config_.mirror_maker.checkpoints ? kOffsetsToCheckpoints : "", "\n",
+                      JoinGroupPatterns(config_.groups), "\n", JoinGroupPatterns(config_.groups_exclude));
+}
+
+void PartitionRoster::OnOtherGroups(const std::vector<MemberSelection>& members) {
+  with_other_groups_.clear();
+  for (const MemberSelection& member : members)
+    if (absl::StatusOr<MirrorConfig> other = ParseMemberSelection(member); other.ok())
+      with_other_groups_.push_back(*std::move(other));
+}
+
+std::optional<std::string> PartitionRoster::FindSkippedTopic(const FetchedOffsetsOfGroup& group) const {
+  for (const MirrorConfig& other : with_other_groups_) {
+    const bool writes = config_.commit_group_offsets ? other.commit_group_offsets : other.mirror_maker.checkpoints;
+    if (writes && IsCopiedGroup({.group_id = group.group_id}, other).value_or(false)) continue;
+    for (const FetchedOffsetsOfTopic& topic : group.topics) {
+      const auto is_elsewhere = [&](const FetchedOffset& offset) {
+        const auto found = partitions_.find({topic.name, offset.partition_index});
+        return offset.committed_offset.value >= 0 && found != partitions_.end() &&
+               found->second->state() == MirrorState::kElsewhere;
+      };
+      if (listed_.contains(topic.name) && std::ranges::any_of(topic.partitions, is_elsewhere) &&
+          IsWanted(topic.name, other).value_or(true))
+        return topic.name;
+    }
+  }
+  return std::nullopt;
+}
 
 void PartitionRoster::LookAtShares(const MirroredTopics& topics, bool has_new_partitions) {
   // A topic that is back has its old partitions, which a rebalance may have taken from all members meanwhile.

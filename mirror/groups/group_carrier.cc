@@ -135,7 +135,7 @@ asio::awaitable<void> GroupCarrier::Look() {
   if (found.incomplete.ok())
     std::erase_if(at_target_,
                   [&](const auto& group) { return !listed.contains(group.first) && !is_written_since(group.first); });
-  for (auto& each : groups_) {  // none is ever removed
+  for (auto& each : groups_) {  // none is removed during a look
     if (!config_.commit_group_offsets || is_written_since(each.first)) continue;
     NoteLostOffsets(each.second, listed.contains(each.first) ? &at_target_[each.first] : nullptr);
     if (turns.IsOverAfter(each.second.offsets.Count())) co_await LetOthersRun();

@@ -95,6 +95,7 @@ asio::awaitable<void> GroupSync::RunPass(bool looks_at_target) {
   if (round.result.ok() && !IsRetriable(incomplete)) passes_done_ = passes_begun_;
   if (round.is_thorough)
     std::erase_if(progress_, [&](const auto& each) { return each.second.round < round.number && !each.second.busy; });
+  if (has_skipped_ && has_found_all_) ReviewSkipped();
   const absl::Status& result = incomplete.ok() ? round.result : incomplete;
   source_.ReportNoGroups(result.ok());
   failure_.Note(result);
@@ -160,7 +161,8 @@ asio::awaitable<void> GroupSync::SyncInTurn(Round& round, const FetchedOffsetsOf
     if (tasks_.cancelled()) co_return;
     if (!is_settled.ok() && !IsRetriable(progress.result))
       SetState(id, GroupState::kFailed, std::string(progress.result.message()));
-    if (is_settled.ok() && groups_.contains(id)) SetStateByTarget(id);  // it has offsets in mirrored topics
+    else if (!NoteSkipped(group) && is_settled.ok() && groups_.contains(id))  // it has offsets in mirrored topics
+      SetStateByTarget(id);
   }
   if (IsRetriable(progress.result)) round.result = progress.result;
 }
@@ -179,6 +181,31 @@ asio::awaitable<absl::StatusOr<bool>> GroupSync::Sync(const FetchedOffsetsOfGrou
   co_return groups_.contains(id) && !translated.awaits_records && !(has_commits && target_.HasMembers(id));
 }
 
+bool GroupSync::NoteSkipped(const FetchedOffsetsOfGroup& group) {
+  if (partitions_.find_skipped_topic == nullptr || target_.HasMembers(group.group_id)) return false;
+  const std::optional<std::string> topic = partitions_.find_skipped_topic(group);
+  if (!topic) return false;
+  MirroredGroup& mirrored = groups_[group.group_id];
+  if (!std::exchange(mirrored.is_skipped_elsewhere, true)) mirrored.since = std::chrono::system_clock::now();
+  mirrored.state = GroupState::kFailed;
+  mirrored.reason = absl::StrCat("another mirror shares topic ", *topic, ", and does not copy this group's offsets; ",
+                                 "give both the same groups, or exclude the topic from one");
+  mirrored.topics.insert(*topic);
+  if (!std::exchange(has_skipped_, true))
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("the offsets of group ", group.group_id, " are not all copied: ", mirrored.reason)});
+  return true;
+}
+
+void GroupSync::ReviewSkipped() {
+  // These are deleted, or not selected any more, so nothing else would end their trouble.
+  std::erase_if(groups_, [this](const auto& each) {
+    return each.second.is_skipped_elsewhere && !progress_.contains(each.first);
+  });
+  has_skipped_ = std::ranges::any_of(groups_, [](const auto& each) { return each.second.is_skipped_elsewhere; });
+  if (!has_skipped_) notice_({.text = "no other mirror skips offsets of this one's groups now", .ends_trouble = true});
+}
+
 void GroupSync::SetStateByTarget(const std::string& group) {
   if (target_.HasMembers(group))
     return SetState(group, GroupState::kActiveAtTarget,
@@ -194,7 +221,8 @@ void GroupSync::SetState(const std::string& group, GroupState state, std::string
   MirroredGroup& mirrored = groups_[group];
   const bool is_new = mirrored.since == std::chrono::system_clock::time_point{};
   if (!is_new && mirrored.state == state && mirrored.reason == reason) return;
-  const bool was_trouble = mirrored.state == GroupState::kFailed && !is_new;
+  const bool was_skipped = std::exchange(mirrored.is_skipped_elsewhere, false);  // ReviewSkipped reports that
+  const bool was_trouble = mirrored.state == GroupState::kFailed && !is_new && !was_skipped;
   mirrored.state = state;
   mirrored.reason = std::move(reason);
   mirrored.since = std::chrono::system_clock::now();

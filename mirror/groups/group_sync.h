@@ -78,6 +78,10 @@ class GroupSync {
   asio::awaitable<void> SyncInTurn(Round& round, const FetchedOffsetsOfGroup& group, size_t fingerprint);
   // Returns true if nothing is left to do for the group until it commits again.
   asio::awaitable<absl::StatusOr<bool>> Sync(const FetchedOffsetsOfGroup& group);
+  // Returns true if another mirror skips offsets of the group. It is kFailed then.
+  bool NoteSkipped(const FetchedOffsetsOfGroup& group);
+  // Call it after a pass that has looked at all groups.
+  void ReviewSkipped();
   void SetStateByTarget(const std::string& group);
   void SetState(const std::string& group, GroupState state, std::string reason = "");
 
@@ -98,6 +102,7 @@ class GroupSync {
   bool is_in_pass_ = false;
   bool has_found_all_ = false;
   bool has_asked_target_ = false;
+  bool has_skipped_ = false;  // NoteSkipped has warned
   bool begin_soon_ = false;
 };
 

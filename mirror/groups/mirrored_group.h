@@ -36,6 +36,8 @@ constexpr absl::string_view NameOf(GroupState state) {
 
 struct MirroredGroup {
   GroupState state = GroupState::kSynced;
+  // With kFailed: nothing is refused, but another mirror has some of its partitions, and does not copy its offsets.
+  bool is_skipped_elsewhere = false;
   std::string reason;
   std::chrono::system_clock::time_point since;
   // The offsets that were carried last, by the source's partitions.
@@ -71,6 +73,8 @@ struct CopyLookup {
   std::function<std::optional<MirrorCheckpoint>(const MirroredPartition&)> checkpoint_of = [](auto&) {
     return std::nullopt;
   };
+  // See PartitionRoster::FindSkippedTopic. nullptr: the partitions are not shared.
+  std::function<std::optional<std::string>(const FetchedOffsetsOfGroup&)> find_skipped_topic = nullptr;
 };
 
 // Tells a loop over offsets when to let the thread's other work run.

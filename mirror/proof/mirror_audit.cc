@@ -53,6 +53,26 @@ void DropMissingNames(AuditFacts& facts) {
   if (facts.is_share || std::ranges::all_of(facts.groups, is_missing)) std::erase_if(facts.groups, is_missing);
 }
 
+// The facts have only this mirror's partitions, so they cannot show the offsets that another one skips.
+void AddSkippedGroups(const MirroredGroups& groups, Promise promise, AuditReport& report) {
+  std::erase_if(report.items, [&groups](const AuditItem& item) {
+    if (item.kind != ItemKind::kGroup || item.verdict() > Verdict::kBehind) return false;
+    const auto found = groups.find(item.name);
+    return found != groups.end() && found->second.is_skipped_elsewhere;
+  });
+  std::set<std::string> with_finding;
+  for (const AuditItem& item : report.items)
+    if (item.kind == ItemKind::kGroup && item.fails) with_finding.insert(item.name);
+  for (const auto& [name, group] : groups) {
+    if (!group.is_skipped_elsewhere || with_finding.contains(name)) continue;
+    report.items.push_back({.kind = ItemKind::kGroup,
+                            .name = name,
+                            .cause = Cause::kGroupLag,
+                            .fails = promise != Promise::kRunning,
+                            .detail = group.reason});
+  }
+}
+
 }  // namespace
 
 MirrorAudit::MirrorAudit(TaskGroup& owner, const MirrorConfig& config, const Parts& parts, const MirrorNotices& notice,
@@ -213,7 +233,8 @@ void MirrorAudit::TakeKnownPlaces(const std::vector<OpenPlace>& open, AuditFacts
       bounds.highest = std::clamp(carried->highest, bounds.lowest, bounds.highest);
   }
   for (GroupFacts& group : facts.groups)
-    if (const auto found = groups.find(group.name); found != groups.end() && found->second.state == GroupState::kFailed)
+    if (const auto found = groups.find(group.name);
+        found != groups.end() && found->second.state == GroupState::kFailed && !found->second.is_skipped_elsewhere)
       group.refusal = absl::FailedPreconditionError(found->second.reason);
 }
 
@@ -257,6 +278,7 @@ asio::awaitable<std::optional<AuditReport>> MirrorAudit::Ask(Promise promise, Gr
   if (promise == Promise::kGoal && !std::ranges::includes(ListElsewhere(parts_.partitions), elsewhere))
     co_return std::nullopt;
   AuditReport report = Judge(facts);
+  if (config_.commit_group_offsets) AddSkippedGroups(parts_.groups.groups(), promise, report);
   TakeReport(report);
   co_return report;
 }

@@ -13,6 +13,7 @@
 
 // All numbers are unsigned varints. A share is the number of its partitions, and for each the distance to the key
 // before it and `2 * step of its load + is_held`. Readers ignore what follows, so later releases can add fields.
+// The fields after the share are left out if they are empty.
 
 namespace slipstream {
 namespace {
@@ -33,6 +34,11 @@ int64_t LoadOfStep(uint64_t step) {
 void AppendShareNumber(uint64_t number, std::vector<int8_t>& bytes) {
   for (; number >= 0x80; number >>= 7) bytes.push_back(static_cast<int8_t>(number | 0x80));
   bytes.push_back(static_cast<int8_t>(number));
+}
+
+void AppendShareText(const std::string& text, std::vector<int8_t>& bytes) {
+  AppendShareNumber(text.size(), bytes);
+  bytes.insert(bytes.end(), text.begin(), text.end());
 }
 
 void AppendShare(const Share& share, std::vector<int8_t>& bytes) {
@@ -58,6 +64,14 @@ absl::StatusOr<uint64_t> TakeShareNumber(std::span<const int8_t>& bytes) {
   return MalformedShare();
 }
 
+absl::StatusOr<std::string> TakeShareText(std::span<const int8_t>& bytes) {
+  SLIP_ASSIGN_OR_RETURN(const uint64_t size, TakeShareNumber(bytes));
+  if (size > bytes.size()) return MalformedShare();
+  const std::span<const int8_t> text = bytes.first(size);
+  bytes = bytes.subspan(size);
+  return std::string(text.begin(), text.end());
+}
+
 absl::StatusOr<Share> TakeShare(std::span<const int8_t>& bytes) {
   SLIP_ASSIGN_OR_RETURN(const uint64_t count, TakeShareNumber(bytes));
   Share share;
@@ -78,9 +92,9 @@ std::vector<int8_t> EncodeClaim(const ShareClaim& claim) {
   std::vector<int8_t> bytes;
   AppendShareNumber(claim.round, bytes);
   AppendShareNumber(claim.is_closed ? 1 : 0, bytes);
-  AppendShareNumber(claim.selection.size(), bytes);
-  bytes.insert(bytes.end(), claim.selection.begin(), claim.selection.end());
+  AppendShareText(claim.selection, bytes);
   AppendShare(claim.share, bytes);
+  if (!claim.groups.empty()) AppendShareText(claim.groups, bytes);
   return bytes;
 }
 
@@ -90,12 +104,10 @@ absl::StatusOr<ShareClaim> DecodeClaim(const std::vector<int8_t>& bytes) {
   SLIP_ASSIGN_OR_RETURN(claim.round, TakeShareNumber(rest));
   SLIP_ASSIGN_OR_RETURN(const uint64_t flags, TakeShareNumber(rest));
   claim.is_closed = (flags & 1) != 0;
-  SLIP_ASSIGN_OR_RETURN(const uint64_t size, TakeShareNumber(rest));
-  if (size > rest.size()) return MalformedShare();
-  const std::span<const int8_t> selection = rest.first(size);
-  claim.selection.assign(selection.begin(), selection.end());
-  rest = rest.subspan(size);
+  SLIP_ASSIGN_OR_RETURN(claim.selection, TakeShareText(rest));
   SLIP_ASSIGN_OR_RETURN(claim.share, TakeShare(rest));
+  if (rest.empty()) return claim;
+  SLIP_ASSIGN_OR_RETURN(claim.groups, TakeShareText(rest));
   return claim;
 }
 
@@ -103,6 +115,11 @@ std::vector<int8_t> EncodeGrant(const ShareGrant& grant) {
   std::vector<int8_t> bytes;
   AppendShareNumber((grant.is_final ? 1U : 0U) | (grant.was_closed ? 2U : 0U), bytes);
   AppendShare(grant.share, bytes);
+  if (!grant.with_other_groups.empty()) AppendShareNumber(grant.with_other_groups.size(), bytes);
+  for (const MemberSelection& member : grant.with_other_groups) {
+    AppendShareText(member.topics, bytes);
+    AppendShareText(member.groups, bytes);
+  }
   return bytes;
 }
 
@@ -110,7 +127,15 @@ absl::StatusOr<ShareGrant> DecodeGrant(const std::vector<int8_t>& bytes) {
   std::span<const int8_t> rest = bytes;
   SLIP_ASSIGN_OR_RETURN(const uint64_t flags, TakeShareNumber(rest));
   SLIP_ASSIGN_OR_RETURN(Share share, TakeShare(rest));
-  return ShareGrant{.is_final = (flags & 1) != 0, .was_closed = (flags & 2) != 0, .share = std::move(share)};
+  ShareGrant grant{.is_final = (flags & 1) != 0, .was_closed = (flags & 2) != 0, .share = std::move(share)};
+  if (rest.empty()) return grant;
+  SLIP_ASSIGN_OR_RETURN(const uint64_t members, TakeShareNumber(rest));
+  for (uint64_t i = 0; i < members; ++i) {
+    MemberSelection& member = grant.with_other_groups.emplace_back();
+    SLIP_ASSIGN_OR_RETURN(member.topics, TakeShareText(rest));
+    SLIP_ASSIGN_OR_RETURN(member.groups, TakeShareText(rest));
+  }
+  return grant;
 }
 
 std::vector<int8_t> EncodeShare(const std::vector<TopicPartition>& partitions) {

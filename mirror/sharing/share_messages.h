@@ -18,7 +18,14 @@ struct ShareClaim {
   bool is_closed = false;  // the member does not offer the protocols of earlier releases
   std::string selection;
   Share share;
+  std::string groups;  // the consumer groups whose offsets it copies; "": not known
   bool operator==(const ShareClaim&) const = default;
+};
+
+// What another member has claimed to select.
+struct MemberSelection {
+  std::string topics, groups;
+  bool operator==(const MemberSelection&) const = default;
 };
 
 // A member's assignment in SyncGroup.
@@ -26,6 +33,8 @@ struct ShareGrant {
   bool is_final = true;     // false: all members join again, after they have handed over what they lose
   bool was_closed = false;  // a claim of this generation was
   Share share;
+  // Of members that get partitions which this one selects too, and that select other consumer groups.
+  std::vector<MemberSelection> with_other_groups;
   bool operator==(const ShareGrant&) const = default;
 };
 

@@ -29,9 +29,9 @@ bool AwaitsLeader(const MirroredPartition& partition, const absl::Status& reason
   return !reason.ok() && (state == MirrorState::kRunning || state == MirrorState::kFindingPosition);
 }
 
-NoticeSeverity SeverityOf(GroupState state) {
-  if (state == GroupState::kAhead) return NoticeSeverity::kWarning;
-  return state == GroupState::kFailed ? NoticeSeverity::kError : NoticeSeverity::kInfo;
+NoticeSeverity SeverityOf(const MirroredGroup& group) {
+  if (group.state == GroupState::kAhead || group.is_skipped_elsewhere) return NoticeSeverity::kWarning;
+  return group.state == GroupState::kFailed ? NoticeSeverity::kError : NoticeSeverity::kInfo;
 }
 
 void AddClusterTrouble(const Mirror& mirror, PartitionStatus& shown) {
@@ -108,16 +108,22 @@ RunStatus MirrorStatus::Status() {
         shown.reason = "the target's group coordinator has not said yet which mirror copies this partition";
         shown.severity = NoticeSeverity::kWarning;
         shown.awaits_leader = 1;
+        if (const absl::Status failure = mirror->JoinFailure(); absl::IsPermissionDenied(failure)) {
+          shown.reason = std::string(failure.message());
+          shown.reason_code = failure.code();
+        }
       }
       if (shown.reason.empty()) AddTroubleOfMirror(*mirror, *partition, shown);
     }
     for (const auto& [name, group] : mirror->groups())
-      status.groups.push_back({.flow = clusters.flow,
-                               .group = name,
-                               .state = NameOf(group.state),
-                               .severity = SeverityOf(group.state),
-                               .reason = group.reason,
-                               .since = group.since});
+      status.groups.push_back(
+          {.flow = clusters.flow,
+           .group = name,
+           .state = NameOf(group.state),
+           .severity = SeverityOf(group),
+           .reason = group.reason,
+           .since = group.since,
+           .trouble = group.is_skipped_elsewhere ? std::optional(TroubleKind::kIncomplete) : std::nullopt});
   }
   return status;
 }
