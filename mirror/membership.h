@@ -77,7 +77,7 @@ class Membership {
   bool agrees_on_names() const { return is_alone_ || (!refused_since_ && (generation_ >= 0 || !names_.has_rules())); }
   // Returns an error if they have other rules, and have lived for longer than a killed mirror stays a member.
   absl::Status CheckAgreement() const;
-  const absl::Status& join_failure() const { return join_failure_; }  // of the last try
+  const absl::Status& join_failure() const { return join_failure_; }  // why the last attempt to join failed
 
  private:
   enum class Phase : uint8_t {

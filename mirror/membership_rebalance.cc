@@ -184,9 +184,12 @@ absl::StatusOr<std::vector<SyncGroupAssignment>> Membership::AssignSticky(const 
   });
   std::vector<SyncGroupAssignment> assignments;
   assignments.reserve(members.size());
+  std::map<std::pair<std::string, std::string>, std::vector<MemberSelection>> with_other_groups;  // by selection
   for (size_t i = 0; i < members.size(); ++i) {
+    const auto [others, is_new] = with_other_groups.try_emplace({selections[i].topics, selections[i].groups});
+    if (is_new) others->second = ListWithOtherGroups(selections[i], claims[i].wanted, selections, shares);
     grant.share = shares[i];
-    grant.with_other_groups = ListWithOtherGroups(selections[i], claims[i].wanted, selections, shares);
+    grant.with_other_groups = others->second;
     assignments.push_back({members[i].member_id, EncodeGrant(grant)});
   }
   return assignments;

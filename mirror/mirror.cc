@@ -48,8 +48,9 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
            .find_skipped_topic =
                [this](const FetchedOffsetsOfGroup& group) { return roster_.FindSkippedTopic(group); }},
           mirror_maker_topics_, notice_),
-      purges_(tasks_, config_, clusters_, partitions_, control_.checkpoints(), preparer_.directions(), groups_,
-              notice_),
+      purges_(
+          tasks_, config_, clusters_, partitions_, control_.checkpoints(), preparer_.directions(), groups_,
+          [this](const std::string& topic) { return roster_.IsSharedWithOtherGroups(topic); }, notice_),
       repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
       audit_(tasks_, config_,
              {clusters_, partitions_, control_.pump(), control_.checkpoints(), groups_, origins_, preparer_.topics(),

@@ -37,6 +37,8 @@ class PartitionRoster : private Membership::Events {
   // Returns a topic that this mirror shares with one that skips the group, if the group has an offset in a partition of
   // it that is not copied here.
   std::optional<std::string> FindSkippedTopic(const FetchedOffsetsOfGroup& group) const;
+  // Returns whether a mirror that shares the topic copies groups, and not the same ones as this mirror.
+  bool IsSharedWithOtherGroups(const std::string& topic) const;
 
   void Start();  // its tasks run until the owner is cancelled
   void BeginNothingMore() { is_ending_ = true; }

@@ -31,7 +31,8 @@ absl::StatusOr<MirrorConfig> ParseSelection(const std::string& text) {
 constexpr char kOffsetsToCommits[] = "commits,", kOffsetsToCheckpoints[] = "checkpoints,";
 
 std::string JoinGroupPatterns(const TopicPatterns& patterns) {
-  return absl::StrJoin(patterns.FindMisses({}).value_or(std::vector<std::string>()), ",");  // without names all miss
+  // No pattern matches a name of an empty list, so this returns the texts of all.
+  return absl::StrJoin(patterns.FindMisses({}).value_or(std::vector<std::string>()), ",");
 }
 
 absl::StatusOr<MirrorConfig> ParseMemberSelection(const MemberSelection& member) {
@@ -76,6 +77,12 @@ std::optional<std::string> PartitionRoster::FindSkippedTopic(const FetchedOffset
     }
   }
   return std::nullopt;
+}
+
+bool PartitionRoster::IsSharedWithOtherGroups(const std::string& topic) const {
+  return std::ranges::any_of(with_other_groups_, [&topic](const MirrorConfig& other) {
+    return other.groups.size() > 0 && IsWanted(topic, other).value_or(true);
+  });
 }
 
 void PartitionRoster::LookAtShares(const MirroredTopics& topics, bool has_new_partitions) {

@@ -56,7 +56,8 @@ void DropMissingNames(AuditFacts& facts) {
 // The facts have only this mirror's partitions, so they cannot show the offsets that another one skips.
 void AddSkippedGroups(const MirroredGroups& groups, Promise promise, AuditReport& report) {
   std::erase_if(report.items, [&groups](const AuditItem& item) {
-    if (item.kind != ItemKind::kGroup || item.verdict() > Verdict::kBehind) return false;
+    if (item.kind != ItemKind::kGroup || item.verdict() > Verdict::kBehind || item.verdict() == Verdict::kExcused)
+      return false;
     const auto found = groups.find(item.name);
     return found != groups.end() && found->second.is_skipped_elsewhere;
   });

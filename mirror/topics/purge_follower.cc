@@ -20,13 +20,15 @@ constexpr std::chrono::milliseconds kLookAtGroupPasses{50};
 
 PurgeFollower::PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                              const MirroredPartitions& partitions, const CheckpointKeeper& checkpoints,
-                             CopyDirections& directions, GroupSync& groups, const MirrorNotices& notice)
+                             CopyDirections& directions, GroupSync& groups, HasOtherReaders has_other_readers,
+                             const MirrorNotices& notice)
     : tasks_(owner),
       config_(config),
       partitions_(partitions),
       checkpoints_(checkpoints),
       directions_(directions),
       groups_(groups),
+      has_other_readers_(std::move(has_other_readers)),
       notice_(notice),
       source_(tasks_, config.source.client, clusters.source(), "source"),
       target_(tasks_, config.target.client, clusters.target(), "target"),
@@ -57,6 +59,7 @@ asio::awaitable<void> PurgeFollower::Follow() {
   absl::Status result = co_await SpareOriginals(starts, holds);
   if (result.ok() && !starts.empty() && config_.groups.size() > 0) result = co_await SpareGroups(starts, holds);
   if (result.ok() && !tasks_.cancelled()) {
+    SpareOtherReaders(starts, holds);
     Report(holds);
     result = co_await Delete(std::move(starts), source_starts);
   }
@@ -76,6 +79,14 @@ PurgeFollower::Starts PurgeFollower::Plan(const PartitionReader::Offsets& source
     planned[name] = TranslateByCheckpoint(*checkpoint, std::min(*start, checkpoint->next.source)).lowest;
   }
   return planned;
+}
+
+void PurgeFollower::SpareOtherReaders(Starts& starts, Holds& holds) const {
+  std::erase_if(starts, [&](const auto& each) {
+    if (!has_other_readers_(each.first.topic)) return false;
+    holds["another mirror shares it, and copies other groups; give both the same groups"].insert(each.first.topic);
+    return true;
+  });
 }
 
 asio::awaitable<absl::Status> PurgeFollower::SpareOriginals(Starts& starts, Holds& holds) {

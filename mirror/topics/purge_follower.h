@@ -2,6 +2,7 @@
 // repartition topics, which have no retention, so their copies would grow without limit.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -15,10 +16,13 @@ namespace slipstream {
 // Used on one thread; calls may overlap.
 class PurgeFollower {
  public:
-  // All outlive this.
+  // Returns whether groups that only another mirror knows of may read this topic of the source.
+  using HasOtherReaders = std::function<bool(const std::string&)>;
+
+  // All references outlive this.
   PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                 const MirroredPartitions& partitions, const CheckpointKeeper& checkpoints, CopyDirections& directions,
-                GroupSync& groups, const MirrorNotices& notice);
+                GroupSync& groups, HasOtherReaders has_other_readers, const MirrorNotices& notice);
 
   // Calls Follow every 10 seconds, until the owner is cancelled.
   asio::awaitable<void> Run();
@@ -31,7 +35,8 @@ class PurgeFollower {
 
   // Returns starts that never pass the stored checkpoint, from which a restart counts.
   Starts Plan(const PartitionReader::Offsets& source_starts) const;
-  // Both remove starts, and add the reasons to `holds`. Their arguments outlive the call.
+  // These remove starts, and add the reasons to `holds`. Their arguments outlive the call.
+  void SpareOtherReaders(Starts& starts, Holds& holds) const;
   asio::awaitable<absl::Status> SpareOriginals(Starts& starts, Holds& holds);
   asio::awaitable<absl::Status> SpareGroups(Starts& starts, Holds& holds);
   asio::awaitable<void> AwaitGroupPass();
@@ -44,6 +49,7 @@ class PurgeFollower {
   const CheckpointKeeper& checkpoints_;
   CopyDirections& directions_;
   GroupSync& groups_;
+  const HasOtherReaders has_other_readers_;
   const MirrorNotices& notice_;
   PartitionReader source_;
   Admin target_;

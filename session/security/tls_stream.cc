@@ -154,7 +154,7 @@ std::string ExplainWrongCertificate(const std::string& names, long why, const st
   }
 }
 
-// The event loop that has had a handshake in its current pass. A function in its queue owns this.
+// The event loop that has had a handshake in its current pass. It expires when a posted handler has run.
 thread_local std::weak_ptr<asio::any_io_executor> turn_taken_in;
 
 // A handshake takes about a millisecond of computing. Waits until the event loop has looked for other requests since

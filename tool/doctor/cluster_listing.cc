@@ -121,7 +121,7 @@ std::vector<std::string> PrintListedGroups(ClusterContents& contents, bool json)
       }
     if (partitions == 0) continue;
     printed.push_back(group.group_id);
-    const bool is_ours = absl::StartsWith(group.group_id, kMirrorGroups);  // it keeps notes, and reads nothing
+    const bool is_ours = absl::StartsWith(group.group_id, kMirrorGroups);  // it keeps checkpoints, and reads nothing
     if (is_ours) lag.Add(std::nullopt);
     if (!std::exchange(has_head, true)) PrintTo(stdout, "\n{:>16} {:>14}\n", "partitions", "lag");
     if (json)
