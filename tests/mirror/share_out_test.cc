@@ -184,6 +184,14 @@ TEST(ShareMessages, OfFiftyThousandPartitionsFitIntoOneRecord) {
   }
 }
 
+TEST(ShareMessages, CarryTheMembersGroups) {
+  const Share share = {{1, {kBusyLoadMin, false}}};
+  const ShareClaim claim{.selection = "a.*\nab", .share = share, .groups = "commits,\napp\n"};
+  const ShareGrant grant{.share = share, .with_other_groups = {{"a.*\n", "commits,\napp\n"}, {"b\n", "\n\n"}}};
+  EXPECT_TRUE(DecodeClaim(EncodeClaim(claim)).value() == claim);
+  EXPECT_TRUE(DecodeGrant(EncodeGrant(grant)).value() == grant);
+}
+
 TEST(ShareMessages, AreReadAsWrittenAndRefusedIfTruncated) {
   const Share share = {{0, {}}, {1, {kBusyLoadMin, false}}, {ShareKeyOf({"orders", 3}), {kMegabytePerSecond, true}}};
   const ShareClaim claim{.round = 300, .is_closed = true, .selection = "a.*\nab", .share = share};

@@ -25,6 +25,7 @@ class GroupPatternsTest(TwoLeadersTestCase):
             "restore --log-dir": (with_name, ["restore", store, "--log-dir", home / "files"]),
             "restore --check": (with_name, ["restore", store, "--check"]),
             "mirror": (patterns, self.mirror_args("--until", "caught-up")),
+            "mirror with a share": (with_name, self.mirror_args("--until", "caught-up", "--group-id", "copiers")),
             "verify": (patterns, ["verify", "--records", a, b]),
             "verify --complete": (patterns, ["verify", "--complete", a, b]),
             "verify of a restore": (patterns, ["verify", "--complete", store, f"kafka://{restored}/.*"]),

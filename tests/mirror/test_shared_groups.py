@@ -8,6 +8,7 @@ import urllib.request
 from two_leaders import TwoLeadersTestCase
 
 # isort: split
+from client import EARLIEST
 from kafka_wire import int16
 from messages import LOG_DIRS
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
@@ -124,6 +125,16 @@ class SharedGroupsTest(TwoLeadersTestCase):
         self.wait_for_groups(first, 2, app="synced")
         self.wait_for_offsets("app")
         self.wait_for_no_trouble(second)
+
+    def test_a_mirror_deletes_nothing_that_the_groups_of_another_may_read(self):
+        with_group = self.start_member(*self.flags("--group", "app"))
+        deleting = self.start_member(*self.flags("--follow-deletes", "parcels"))
+        self.wait_for_groups(with_group, 1, app="failed")
+        self.wait_for_groups(deleting, 1)
+        for partition in range(2):
+            self.source.delete_records("parcels", partition, 3)
+        deleting.wait_for_output("parcels: the target keeps records that the source has deleted: another mirror shares it")
+        self.assertEqual([self.target.offset("parcels", partition, EARLIEST) for partition in range(2)], [0, 0])
 
     def test_a_forbidden_group_is_a_missing_permission(self):
         self.target.proxy.refused = JOIN_GROUP
