@@ -14,7 +14,7 @@ function(slipstream_benchmarks folder cost library)
   # Every benchmark runs as a test, so that none of them rots. Sizes and arguments that would take long are left out.
   add_test(NAME ${folder}_bench_smoke
     COMMAND ${folder}_bench --benchmark_min_time=0.001 "--benchmark_filter=-partitions:100*000(/|$)|SessionFetch/partitions:1000$|MiB:4096|logs:8|NewTopic/logs:1000|trouble:[023]/")
-  set_tests_properties(${folder}_bench_smoke PROPERTIES COST ${cost})
+  set_tests_properties(${folder}_bench_smoke PROPERTIES COST ${cost} LABELS all)
 endfunction()
 
 slipstream_benchmarks(log 20 slipstream_state)

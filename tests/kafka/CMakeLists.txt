@@ -13,12 +13,14 @@ function(slipstream_kafka_test name version cost)
   set(modules_left ${modules_left} PARENT_SCOPE)
 endfunction()
 
-# Plain scripts/test runs these: a test for each main command, and clusters of `lead` with Kafka's clients.
+# Plain scripts/test runs this one: a test for each main command.
 slipstream_kafka_test(quick 4.4.0 150)
+set_tests_properties(kafka_quick PROPERTIES LABELS kafka)
+
+# Clusters of `lead` with Kafka's clients.
 slipstream_kafka_test(cluster 4.1.0 120)
 slipstream_kafka_test(cluster_clients 4.1.0 80)
 slipstream_kafka_test(cluster_topics 4.1.0 5)
-set_tests_properties(kafka_quick kafka_cluster kafka_cluster_clients kafka_cluster_topics PROPERTIES LABELS kafka)
 
 # Classes share a cluster only within one process: see shares_clusters in harness.py.
 slipstream_kafka_test(copies 4.1.0 300 test_compaction test_consume test_gap test_lead test_quota test_trouble test_write_modes)
