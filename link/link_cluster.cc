@@ -10,6 +10,14 @@
 #include "session/wire/messages/write_txn_markers.h"
 
 namespace slipstream {
+namespace {
+
+// Returns true if a cut-over has given the partition to another leader, where clients may write.
+bool HasNewLeader(const LinkCluster& cluster, const LinkedTopics& linked, const std::string& topic, int32_t partition) {
+  return linked.HasCutOverBegun(topic) && cluster.NewLeaderOf(topic, Uuid(), partition) >= BrokerId{0};
+}
+
+}  // namespace
 
 const ClusterTopic* LinkCluster::FindTopic(const std::string& name, const Uuid& id) const {
   return id.IsZero() ? member_.image().FindTopic(name) : member_.image().FindTopic(id);
@@ -48,11 +56,8 @@ bool LinkCluster::RefuseProduce(const ProduceRequest& request, const ClientRight
   for (size_t t = 0; t < request.topic_data.size(); ++t) {
     const TopicProduceData& topic = request.topic_data[t];
     const ClusterTopic* const known = FindTopic(topic.name, topic.topic_id);
-    const bool is_handed_over = known != nullptr && linked_.HasCutOverBegun(known->name);
     for (PartitionProduceResponse& result : response.responses[t].partition_responses) {
-      // At the end of a cut-over clients may write at the new leader.
-      const bool has_moved = is_handed_over && NewLeaderOf(topic.name, topic.topic_id, result.index) >= BrokerId{0};
-      if (!is_linked(topic) || has_moved) continue;
+      if (!is_linked(topic) || (known != nullptr && HasNewLeader(*this, linked_, known->name, result.index))) continue;
       result.error_code = KafkaError::kPolicyViolation;
       result.error_message = kRefusedByLink;
     }
@@ -93,9 +98,8 @@ absl::StatusOr<bool> LinkCluster::AcceptTxnMarkers(ClientRequest& from) const {
     for (WrittenTxnMarkerTopic& topic : marker.topics)
       for (WrittenTxnMarkerPartition& partition : topic.partitions) {
         // Clients may have written at the new leader, which must then get the marker.
-        const bool has_moved = linked_.HasCutOverBegun(topic.name) &&
-                               NewLeaderOf(topic.name, Uuid(), partition.partition_index) >= BrokerId{0};
-        if (is_linked(topic) && !has_moved) partition.error_code = KafkaError::kNone;
+        if (is_linked(topic) && !HasNewLeader(*this, linked_, topic.name, partition.partition_index))
+          partition.error_code = KafkaError::kNone;
       }
   SLIP_RETURN_IF_ERROR(from.Respond(response));
   return true;
