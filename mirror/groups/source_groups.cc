@@ -6,8 +6,8 @@
 #include <iterator>
 #include <utility>
 
+#include "audit/missed_groups.h"
 #include "mirror/groups/group_rules.h"
-#include "mirror/groups/missed_groups.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {

@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
+#include "audit/missed_groups.h"
 #include "backup/read/coordinator_state.h"
 #include "log/status.h"
-#include "mirror/groups/missed_groups.h"
 #include "mirror/position/checkpoint_store.h"
 #include "settings/printable.h"
 #include "tool/backup/planned_restore.h"

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "audit/missed_groups.h"
 #include "fetcher/client/partition_reader.h"
 #include "log/status.h"
-#include "mirror/groups/missed_groups.h"
 #include "mirror/position/checkpoint_store.h"
 #include "session/admin/ask_at_once.h"
 #include "settings/printable.h"

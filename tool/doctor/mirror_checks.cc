@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "audit/missed_groups.h"
 #include "log/status.h"
 #include "mirror/groups/group_rules.h"
-#include "mirror/groups/missed_groups.h"
 #include "mirror/plan/advice.h"
 #include "mirror/plan/migration_plan.h"
 #include "mirror/plan/target_trial.h"

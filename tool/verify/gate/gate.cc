@@ -13,8 +13,8 @@
 
 #include "audit/audit_report.h"
 #include "audit/judge.h"
+#include "audit/missed_groups.h"
 #include "log/status.h"
-#include "mirror/groups/missed_groups.h"
 #include "settings/printable.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"

@@ -1,4 +1,4 @@
-// The warning about a pattern of --group that selects nothing, which mirror, link, restore, verify and doctor share.
+// The warning about a pattern of --group that selects nothing, for all commands that have this flag.
 #pragma once
 
 #include <absl/status/statusor.h>
