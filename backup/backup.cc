@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "audit/missed_groups.h"
 #include "backup/encryption/encrypted_store.h"
 #include "backup/write/backup_audit.h"
 #include "backup/write/lost_ranges.h"
@@ -28,6 +29,7 @@ constexpr int kIntervalsBeforeFirstPrune = 10;
 // Retention at the source may overtake the first copy. The next restore point then begins later, and is whole.
 constexpr int64_t kTriesForCompleteRestorePoint = 3;
 constexpr int kFinalAuditsMax = 3;
+constexpr std::chrono::seconds kListGroupsAgain{10};
 constexpr int kSharesPerScrubMin = 4;
 
 }  // namespace
@@ -105,7 +107,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   const auto audit = [this] { return parts_->audit.AuditRunning([this] { return Heal(/*reads_records=*/false); }); };
   if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_)));
   source_tasks_.Spawn(parts_->source.Run());
-  source_tasks_.Spawn(NameShareGroups());
+  source_tasks_.Spawn(ReportGroups());
   source_tasks_.Spawn(parts_->restore_points.Run([this] { watch_sleep_.Interrupt(); }));
   result = co_await Watch();
 
@@ -167,16 +169,35 @@ asio::awaitable<absl::Status> Backup::Begin() {
   co_return co_await parts_->uploader.Begin();
 }
 
-asio::awaitable<void> Backup::NameShareGroups() {
-  if (const absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups); wanted.ok()) {
-    const std::vector<std::string> groups = co_await parts_->source.describer().ShareGroups(*wanted);
-    for (const std::string& group : groups)
-      notice_({.severity = NoticeSeverity::kWarning,
-               .text = absl::StrCat("share group ", group,
-                                    " is not backed up; after a restore, set its start with kafka-share-groups")});
-  }
-  has_named_share_groups_ = true;
+asio::awaitable<void> Backup::ReportGroups() {
+  const TopicPatterns wanted = TopicPatterns::Parse(config_.groups).value_or(TopicPatterns());
+  const std::vector<std::string> groups = co_await parts_->source.describer().ShareGroups(wanted);
+  for (const std::string& group : groups)
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("share group ", group,
+                                  " is not backed up; after a restore, set its start with kafka-share-groups")});
+  absl::Status listed = co_await ReportMissedGroups(wanted);
+  has_reported_groups_ = true;  // the end of a run waits for the first try only
   watch_sleep_.Interrupt();
+  InterruptibleSleep sleep(source_tasks_);
+  while (IsRetriable(listed)) {
+    if (const bool has_slept = co_await sleep.For(kListGroupsAgain); !has_slept) break;
+    listed = co_await ReportMissedGroups(wanted);
+  }
+}
+
+// Asks the source, because a restore point with __consumer_offsets has no list of groups.
+asio::awaitable<absl::Status> Backup::ReportMissedGroups(const TopicPatterns& wanted) {
+  if (wanted.MatchesAll()) co_return absl::OkStatus();  // the default: a source need not have groups
+  const absl::StatusOr<OffsetsByGroup> groups =
+      co_await parts_->source.describer().Groups(wanted, std::vector<std::string>());
+  if (!groups.ok()) co_return groups.status();
+  std::vector<std::string> names;
+  names.reserve(groups->size());
+  for (const auto& [name, offsets] : *groups) names.push_back(name);
+  for (const std::string& sentence : ExplainMissedGroups(wanted, names, "at the source"))
+    notice_({.severity = NoticeSeverity::kWarning, .text = sentence});
+  co_return absl::OkStatus();
 }
 
 // Returns the result of the run once it is to end. Run adds a failure of the uploader.
@@ -197,8 +218,8 @@ asio::awaitable<absl::Status> Backup::Watch() {
     }
     if (stopped_at_ && (!restore_points.is_busy() || Steady::now() - *stopped_at_ >= kTimeForLastRestorePoint)) break;
     std::optional<absl::Status> outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt;
-    if (outcome && outcome->ok() && has_named_share_groups_) outcome = co_await Prove();
-    if (outcome && has_named_share_groups_) co_return *outcome;
+    if (outcome && outcome->ok() && has_reported_groups_) outcome = co_await Prove();
+    if (outcome && has_reported_groups_) co_return *outcome;
     co_await watch_sleep_.For(restore_points.awaits_records() || stopped_at_ ? kLookAtRestorePoints : kLookAtTroubles);
   }
   co_return absl::OkStatus();

@@ -59,7 +59,8 @@ class Backup {
   struct Parts;
 
   asio::awaitable<absl::Status> Begin();
-  asio::awaitable<void> NameShareGroups();
+  asio::awaitable<void> ReportGroups();  // warns of share groups, and of patterns that match no group
+  asio::awaitable<absl::Status> ReportMissedGroups(const TopicPatterns& wanted);
   asio::awaitable<absl::Status> Watch();
   void ReportTroubles();
   bool ReportTroubledPartitions();  // returns true if there is one
@@ -91,7 +92,7 @@ class Backup {
 
   bool until_caught_up_ = false, caught_up_ = false;
   std::optional<std::chrono::steady_clock::time_point> stopped_at_;
-  bool has_named_share_groups_ = false;
+  bool has_reported_groups_ = false;
   size_t restore_points_held_ = 0;
   int failed_audits_ = 0;
   uint64_t lost_ranges_ = 0;

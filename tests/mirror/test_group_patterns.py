@@ -16,11 +16,12 @@ class GroupPatternsTest(TwoLeadersTestCase):
         source, store, restored = self.source.proxy.address, home / "backup", self.lead("restored").proxy.address
         a, b = f"kafka://{source}/.*", f"kafka://{self.target.proxy.address}/.*"
         self.check(EXIT_DONE, "backup", "--bootstrap-server", source, "--to", store, "--until", "caught-up")
-        # In `mirror` and `verify`, a plain name that the source lacks is a finding of the audit instead.
+        # In `backup`, `mirror` and `verify`, a plain name that the source lacks can be a finding of the audit.
         patterns, with_name = ["nope.*", "x+"], ["nope", "x+"]
         commands = {
             "doctor --list": (with_name, ["doctor", "--list", "--bootstrap-server", source]),
             "doctor": (with_name, ["doctor", "--source", source, "--target", restored, "--topic", ".*"]),
+            "backup": (patterns, ["backup", "--bootstrap-server", source, "--to", home / "of-groups", "--until", "caught-up"]),
             "restore --target": (with_name, ["restore", store, "--target", restored]),
             "restore --log-dir": (with_name, ["restore", store, "--log-dir", home / "files"]),
             "restore --check": (with_name, ["restore", store, "--check"]),
