@@ -69,7 +69,7 @@ jobs:
           build_image --platform linux/amd64,linux/arm64 --push -t "ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
       - name: Pack the chart with this image as its default, and push it
         run: |
-          sed -i "s|^  repository: \"\"|  repository: ghcr.io/${GITHUB_REPOSITORY,,}|" packaging/helm/slipstream/values.yaml
+          sed -i "s|^  slipstream/image: \"\"|  slipstream/image: ghcr.io/${GITHUB_REPOSITORY,,}|" packaging/helm/slipstream/Chart.yaml
           helm package packaging/helm/slipstream --destination build/dist
           (cd build/dist && sha256sum slipstream-*.tgz >> SHA256SUMS)
           helm push build/dist/slipstream-*.tgz "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"

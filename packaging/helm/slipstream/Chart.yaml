@@ -5,3 +5,5 @@ type: application
 version: 0.1.0
 appVersion: 0.1.0
 kubeVersion: ">=1.25.0-0"
+annotations:
+  slipstream/image: ""  # a release writes REGISTRY/REPOSITORY here: the default of an empty image.repository

@@ -15,7 +15,7 @@ commonAnnotations: {}
 
 image:
   registry: ""  # global.imageRegistry replaces it, unless the repository starts with a host
-  repository: ""  # a release's image, or one built from packaging/Dockerfile
+  repository: ""  # default in a published chart: its release's image, which `helm show chart` names; registry replaces its host
   tag: ""  # default: the chart's appVersion
   digest: ""  # replaces the tag
   pullPolicy: IfNotPresent

@@ -382,6 +382,22 @@ class ValuesTest(ProgramTestCase):
             pod = pod_of(self.render(LEAST | {"global": common, "image": image | {"tag": "1", "pullSecrets": ["a"]}}), "Deployment")
             self.assertEqual((pod["containers"][0]["image"], pod["imagePullSecrets"]), (expected, [{"name": "a"}, {"name": "b"}]))
 
+    def test_the_published_chart_has_an_image_whose_registry_can_change(self):
+        root = pathlib.Path(tempfile.mkdtemp(dir=self.work))
+        published = shutil.copytree(CHART, root / CHART.relative_to(TESTS.parent))
+        [step] = re.findall(r"sed -i .*packaging/helm/.*", (TESTS.parent / ".github" / "workflows" / "release.yml").read_text())
+        subprocess.run(["bash", "-c", f"GITHUB_REPOSITORY=Owner/Slipstream; {step}"], cwd=root, check=True, timeout=60)
+        for registry, image, expected in (("", {}, "ghcr.io/owner/slipstream"),
+                                          ("near.example", {}, "near.example/owner/slipstream"),
+                                          ("", {"registry": "far.example"}, "far.example/owner/slipstream"),
+                                          ("near.example", {"registry": "far.example"}, "near.example/owner/slipstream"),
+                                          ("", {"repository": "own/r"}, "own/r"),
+                                          ("near.example", {"repository": "own.example/r"}, "own.example/r")):
+            objects = self.render(BACKUP | {"global": {"imageRegistry": registry}, "image": image | {"tag": "1"}}, published)
+            for kind in "Deployment", "CronJob":
+                self.assertEqual(pod_of(objects, kind)["containers"][0]["image"], f"{expected}:1")
+        self.assert_refused(LEAST | {"image": {}}, "image.repository is missing")
+
     def test_a_probe_has_one_handler(self):
         probes = {"livenessProbe": {"exec": {"command": ["/slipstream", "--version"]}}, "readinessProbe": {"tcpSocket": {"port": "http"}}}
         [container] = pod_of(self.render(FOLLOW | probes), "StatefulSet")["containers"]

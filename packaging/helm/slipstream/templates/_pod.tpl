@@ -1,5 +1,11 @@
+{{/* The release's registry is no default in values.yaml, where it would also precede a repository of the user's. */}}
 {{- define "slipstream.image" -}}
-{{- $image := .Values.image }}
+{{- $image := deepCopy .Values.image }}
+{{- if not $image.repository }}
+  {{- $released := index .Chart.Annotations "slipstream/image" | splitn "/" 2 }}
+  {{- $_ := set $image "registry" (default $released._0 $image.registry) }}
+  {{- $_ := set $image "repository" $released._1 }}
+{{- end }}
 {{- $hasHost := regexMatch "^([^/]*[.:][^/]*|localhost)/" (default "" $image.repository) }}
 {{- with default $image.registry (and (not $hasHost) (default dict .Values.global).imageRegistry) }}{{ . }}/{{ end }}
 {{- required "image.repository is missing" $image.repository }}
