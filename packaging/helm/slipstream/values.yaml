@@ -90,9 +90,9 @@ backup:
   check:  # a CronJob that runs `restore --check` on the backup's store; monitoring.alerts reports a failure, with kube-state-metrics
     schedule: ""  # such as "0 3 * * *"
     maxAge: 2h  # it fails if the newest restore point is older, so keep this above the backup's interval.ms; "": no limit
-    # By default a check downloads the whole newest restore point. It ignores `topics`, and passes if one of them is missing.
-    # With "--topic=orders,payments,.*" it also fails if orders or payments is missing. That cannot be combined with --scrub.
-    # With --scrub=30d it reads today's thirtieth of all kept objects instead, and so needs a daily schedule.
+    # By default a check downloads the whole newest restore point. It fails if that lacks a plain name of `topics`; patterns may match nothing.
+    # A --topic here replaces those names: with "--topic=orders.*,.*" it fails if no topic matches orders.*.
+    # With --scrub=30d it reads today's thirtieth of all kept objects instead. It then needs a daily schedule, and notices no missing topic.
     extraArgs: []
     activeDeadlineSeconds: 86400  # a check fails after this time, so that one that hangs does not block the next
 

@@ -317,20 +317,27 @@ class ValuesTest(ProgramTestCase):
             self.check(EXIT_DONE, *self.command_of(objects, kind))
         self.check(EXIT_DIVERGENCE, *(each.replace("--max-age=2h", "--max-age=1ms") for each in self.command_of(objects, "CronJob")))
 
-    def test_the_check_misses_only_topics_that_its_arguments_name(self):
+    def test_the_check_fails_if_a_named_topic_is_missing(self):
+        source = self.lead(*(f"--generate={each}:1:10kB" for each in ("orders", "other", "__own")))
+        names = ["orders", "payments", "oth.*", "__own", "later.*"]
+        values = BACKUP | {"source": source, "http": {"host": "127.0.0.1", "port": free_port_range(1)}, "volume": {"existingClaim": "c"},
+                           "topics": names, "extraArgs": ["--until=caught-up", f"--to={self.work}/named"]}
+        self.check(EXIT_DONE, *self.command_of(self.render(values | {"excludeTopics": ["payments"]}), "Deployment"))
         example = re.search(r'"(--topic=.*?)"', (CHART / "values.yaml").read_text())[1]
-        topics = ["orders", "payments", "other", "__own"]
-        source = self.lead(*(f"--generate={each}:1:10kB" for each in topics))
-        for excluded, code in ([], EXIT_DONE), (["payments"], EXIT_CANNOT_START):
-            values = BACKUP | {"source": source, "http": {"host": "127.0.0.1", "port": free_port_range(1)}, "volume": {"existingClaim": "c"},
-                               "topics": [*topics, "later.*"], "excludeTopics": excluded,
-                               "extraArgs": ["--until=caught-up", f"--to={self.work}/named-{code}"]}
-            objects = self.render(values)
-            self.check(EXIT_DONE, *self.command_of(objects, "Deployment"))
-            self.assertIn(f"{len(topics) - len(excluded)} topics", self.check(EXIT_DONE, *self.command_of(objects, "CronJob")).stdout)
-            named_check = self.render(values | {"backup": {"check": {"schedule": "@daily", "extraArgs": [example]}}})
-            run = self.check(code, *self.command_of(named_check, "CronJob"))
-            self.assertIn("matches 'payments'" if excluded else f"{len(topics)} topics", run.stdout + run.stderr)
+        for more, code, words in (({}, EXIT_CANNOT_START, "matches 'payments'"),
+                                  ({"excludeTopics": ["pay.*"]}, EXIT_DONE, "3 topics"),
+                                  ({"backup": {"check": {"schedule": "@daily", "extraArgs": [example]}}}, EXIT_DONE, "3 topics")):
+            run = self.check(code, *self.command_of(self.render(values | more), "CronJob"))
+            self.assertIn(words, run.stdout + run.stderr)
+
+    def test_the_check_names_the_plain_topics_of_the_backup(self):
+        for values, expected in (({"topics": ["a, b.c", r"d\.e", "f.*", "[g,h,i]", "j{1,2}", "__consumer_offsets"]}, [r"a,b.c,d\.e", ".*"]),
+                                 ({"topics": []}, []),
+                                 ({"settings": {"topics": "b,c", "topics.exclude": "x, c"}}, ["b", ".*"]),
+                                 ({"extraArgs": ["-t", "b", "--topic=c,d", "--exclude", "d", "--exclude=e"]}, ["b,c", ".*"]),
+                                 ({"backup": {"check": {"schedule": "@daily", "extraArgs": ["--topic=b"]}}}, ["b"]),
+                                 ({"backup": {"check": {"schedule": "@daily", "extraArgs": ["--scrub=30d"]}}}, [])):
+            self.assertEqual(flag_values(self.render(BACKUP | {"topics": ["a"]} | values), "CronJob", "topic"), expected, values)
 
     def test_the_check_has_one_age_limit(self):
         for check, expected in ({}, ["2h"]), ({"maxAge": "2d"}, ["2d"]), ({"extraArgs": ["--max-age=1h"]}, ["1h"]), ({"maxAge": ""}, []):

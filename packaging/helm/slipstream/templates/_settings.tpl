@@ -93,10 +93,11 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- toJson $all }}
 {{- end }}
 
-{{/* The settings that a backup's extraArgs stand for: each --property, and the flags that name the store. Flags win. */}}
-{{- define "slipstream.storeArgs" -}}
+{{/* The settings that a backup's extraArgs stand for: each --property, and the flags that name the store or topics. Flags win. */}}
+{{- define "slipstream.backupArgs" -}}
 {{- $settingOf := dict "--to" "to" "--key-file" "key.file" "--endpoint" "s3.endpoint" "--endpoint-url" "s3.endpoint"
-                       "--region" "s3.region" "--profile" "s3.profile" "--path-style" "s3.path.style" }}
+                       "--region" "s3.region" "--profile" "s3.profile" "--path-style" "s3.path.style"
+                       "-t" "topics" "--topic" "topics" "--exclude" "topics.exclude" }}
 {{- $ofFlags := dict }}
 {{- $ofProperties := dict }}
 {{- $args := .Values.extraArgs }}
@@ -106,13 +107,34 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
   {{- /* Kubernetes replaces $(NAME) in arguments only. */}}
   {{- $value := regexReplaceAll "\\$\\((\\w+)\\)" (default $next $parts._1) "$${env:${1}}" }}
   {{- if hasKey $settingOf $parts._0 }}
-    {{- $_ := set $ofFlags (get $settingOf $parts._0) $value }}
+    {{- $setting := get $settingOf $parts._0 }}
+    {{- if hasPrefix "topics" $setting }}{{ $value = list (get $ofFlags $setting) $value | compact | join "," }}{{ end }}
+    {{- $_ := set $ofFlags $setting $value }}
   {{- else if has $parts._0 (list "-X" "--property") }}
     {{- $property := splitn "=" 2 $value }}
     {{- $_ := set $ofProperties $property._0 $property._1 }}
   {{- end }}
 {{- end }}
 {{- toJson (mergeOverwrite $ofProperties $ofFlags) }}
+{{- end }}
+
+{{/*
+The topics that a backup has by their plain names and does not exclude, separated by commas.
+Patterns are left out, because they may be meant for topics that do not exist yet.
+*/}}
+{{- define "slipstream.namedTopics" -}}
+{{- $all := mergeOverwrite (include "slipstream.config" . | fromJson) (include "slipstream.backupArgs" . | fromJson) }}
+{{- $excluded := printf "^(%s)$" (regexReplaceAll "\\s*,\\s*" (get $all "topics.exclude" | toString | trim) "|") }}
+{{- $internal := list "__consumer_offsets" "__transaction_state" "__share_group_state" }}
+{{- $names := list }}
+{{- /* A comma in brackets separates nothing. */}}
+{{- range regexReplaceAll `\[.*?\]|\(.*?\)` (get $all "topics" | toString) "*" | splitList "," }}
+  {{- $name := trim . | replace `\.` "." }}
+  {{- if and (regexMatch `^[\w.-]+$` $name) (not (has $name $internal)) (not (regexMatch $excluded $name)) }}
+    {{- $names = append $names (trim .) }}
+  {{- end }}
+{{- end }}
+{{- join "," $names }}
 {{- end }}
 
 {{- define "slipstream.mirror" -}}

@@ -16,8 +16,13 @@
 {{- end }}
 {{- $_ := set $values.restore "at" "" }}
 {{- range list "topics" "excludeTopics" "groups" "sidecars" }}{{ $_ := set $values . list }}{{ end }}
+{{- /* `restore` fails for each name that the restore point lacks, and .* keeps the other topics in the check. */}}
+{{- $named := include "slipstream.namedTopics" . }}
+{{- if and $named (not (regexMatch "(^| )(-t|--(topic|scrub)( |=))" (join " " $values.extraArgs))) }}
+  {{- $_ := set $values "topics" (list $named ".*") }}
+{{- end }}
 {{- $_ := set $values "settings" dict }}
-{{- range $key, $value := mergeOverwrite (deepCopy .Values.settings) (include "slipstream.storeArgs" . | fromJson) }}
+{{- range $key, $value := mergeOverwrite (deepCopy .Values.settings) (include "slipstream.backupArgs" . | fromJson) }}
   {{- if regexMatch "^(s3\\.|key\\.file$|to$)" $key }}{{ $_ := set $values.settings $key $value }}{{ end }}
 {{- end }}
 {{- if .Values.volume.existingClaim }}
