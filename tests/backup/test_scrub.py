@@ -1,6 +1,7 @@
 """Damage in old restore points, erased keys, and the way back to the records of a deleted or emptied topic."""
 
 import contextlib
+import gzip
 import json
 import os
 import pathlib
@@ -18,10 +19,23 @@ from test_restore_to_cluster import RestoreTestCase, numbered
 import folders  # noqa: F401 (it lets `sites` find its modules)
 from client import Client
 from kafka_wire import array, int32, string
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, wait_until
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
 from sites import ObjectRequest, ObjectStore
 
 DELETE_TOPICS = 20
+
+
+def make_incomplete(paths, partition):
+    """Changes the restore points of these entries and states, as if the backup could not read the partition."""
+    first = min(int(path.name) for path in paths)
+    for path in paths:
+        entry = json.loads(gzip.decompress(path.read_bytes()))
+        for summary in (entry.get("moment"), *entry.get("moments", ())):
+            if summary and summary["entry"] >= first:
+                summary["partitions_lacking"] = 1
+        if mark := (entry.get("marks") or {}).get(partition):
+            mark["end_is_unknown"] = True
+        path.write_bytes(gzip.compress(json.dumps(entry).encode()))
 
 
 class ScrubTest(RestoreTestCase):
@@ -104,6 +118,29 @@ class ScrubTest(RestoreTestCase):
         self.assert_one_line(EXIT_DIVERGENCE, [f"state/{state.name} is missing"], *scrub)
         self.back_up("--accept-gaps")
         self.check(EXIT_DONE, *scrub)
+
+    def test_no_check_passes_an_incomplete_restore_point_silently(self):
+        self.produce("orders", "a")
+        self.produce("payments", "a")
+        self.back_up()
+        earlier = self.objects("")
+        self.produce("payments", "b")
+        self.back_up()
+        make_incomplete([path for path in self.objects("log") + self.objects("state") if path not in earlier], "payments-0")
+        warning = r"lacks records of 1 partition; the last complete one is \d+ s old"
+        checks = [("restore", self.location, "--check", "--max-age", "1h", *scrub) for scrub in ((), ("--scrub", "1d"))]
+        for check in checks:
+            with self.subTest(check):
+                self.assertRegex(self.check(EXIT_GAP, *check).stderr, "payments-0: .*no permission")
+                self.assertRegex(self.check(EXIT_DONE, *check, "--topic", "orders").stderr, warning)
+                self.assertIn("matches 'refunds'", self.check(EXIT_CANNOT_START, *check, "--topic", "orders,refunds").stderr)
+        for style in ("human", "json"):
+            verify = self.check(EXIT_DONE, "verify", self.location, f"kafka://{self.address}/payments", "--max-age", "1h", "--format", style)
+            self.assertRegex(verify.stderr, warning)
+        self.produce("payments", "c")
+        self.back_up()
+        for check in checks:
+            self.assertNotIn("lacks records", self.check(EXIT_DONE, *check).stderr)
 
     def test_a_failed_restore_names_the_last_whole_moment(self):
         self.back_up_three_days()[2].unlink()

@@ -38,6 +38,8 @@ class BackupRightsTest(KafkaTestCase):
         self.assertIn("lacks records of 1 partitions", run.stderr)
         self.assertRegex(self.check(EXIT_GAP, "restore", location, "--log-dir", log_dir).stderr, r"(?s)secret-0: .*--accept-gaps")
         self.check(EXIT_DONE, "restore", location, "--check", "--topic", "open")
+        self.assertRegex(self.check(EXIT_GAP, "restore", location, "--check", "--scrub", "1d").stderr,
+                         "(?s)no restore point is complete.*secret-0: ")
         self.check(EXIT_DONE, "restore", location, "--log-dir", log_dir, "--accept-gaps")
         self.assertEqual((copied_end_offsets(log_dir, "open"), copied_end_offsets(log_dir, "secret")), ([11], [0]))
 

@@ -2,9 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <cstdio>
+
 #include "backup/scrub/damage_search.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
+#include "tool/backup/planned_restore.h"
 #include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -22,18 +25,18 @@ absl::StatusOr<std::chrono::milliseconds> ParseScrubPeriod(const std::string& te
   return absl::InvalidArgumentError("must be at least 1d, such as 30d");
 }
 
-absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const std::string& age_max) {
-  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
+absl::Status RunScrub(const RestoreFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
   const std::string& location = backup.store->location();
   if (backup.history.restore_points.empty())
     return WithExitCode(absl::NotFoundError(location + " has no restore point yet: the backup has not caught up once"),
                         ExitCode::kCannotStart);
-  const bool is_json = flags.format == "json";
-  const absl::Status is_recent = backup.ReportAge(age_max, is_json);
+  const bool is_json = flags.backup.format == "json";
+  const absl::Status is_recent = backup.ReportAge(flags.age_max, is_json);
   const Timestamp now = TimeOf(*backup.store), today{now.value - now.value % kScrubDay.count()};
   const DamageOptions options{.known = backup.catalog.head().scrub.damaged,
-                              .is_due = ShareOfScrub(*ParseScrubPeriod(period), today,
+                              .is_due = ShareOfScrub(*ParseScrubPeriod(flags.scrub), today,
                                                      {today.value + kScrubDay.count()})};  // the flag has checked it
   SLIP_ASSIGN_OR_RETURN(const BackupDamage damage,
                         WithBackupExitCode(FindDamage(backup.catalog, options), ExitCode::kRuntime));
@@ -48,8 +51,12 @@ absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const
     PrintTo(stdout, "scrubbed: {} in {}{}\n", HumanBytes(static_cast<double>(damage.read_bytes)),
             Counted(damage.read_objects, "object", "objects"),
             damage.archived > 0 ? absl::StrCat("; ", damage.archived, " more are archived, and were not read") : "");
-  if (damage.objects.empty()) return is_recent;
-  return WithExitCode(DamageAsError(location, damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
+  std::fflush(stdout);
+  if (!damage.objects.empty())
+    return WithExitCode(DamageAsError(location, damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
+  // After the scrub, because no later run makes up for today's share.
+  SLIP_RETURN_IF_ERROR(CheckNewestIsComplete(backup, flags));
+  return is_recent;
 }
 
 std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {

@@ -7,15 +7,16 @@
 #include <string>
 
 #include "tool/backup/opened_backup.h"
+#include "tool/backup/restore_command.h"
 
 namespace slipstream {
 
 // Parses the value of --scrub.
 absl::StatusOr<std::chrono::milliseconds> ParseScrubPeriod(const std::string& text);
 
-// Reads today's share of all kept objects, so that a daily run reads each once in `period`. Days begin at 00:00 UTC.
-// Errors carry their exit codes.
-absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const std::string& age_max);
+// Reads today's share of all kept objects, so that a daily run reads each once in the time of --scrub. Days begin at
+// 00:00 UTC. It also fails if the newest restore point is incomplete. Errors carry their exit codes.
+absl::Status RunScrub(const RestoreFlags& flags);
 
 // Returns a sentence that names the last intact restore point before this one; "": there is none.
 // Reads the whole catalog.

@@ -7,9 +7,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "backup/encryption/encrypted_store.h"
 #include "backup/object_names.h"
@@ -22,6 +24,7 @@
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
+#include "tool/output/amounts.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
@@ -81,6 +84,21 @@ std::string DescribeAge(std::chrono::milliseconds age) {
   if (age < std::chrono::hours(3)) return absl::StrCat(age / std::chrono::minutes(1), " minutes");
   if (age < std::chrono::days(3)) return absl::StrCat(age / std::chrono::hours(1), " hours");
   return absl::StrCat(age / std::chrono::days(1), " days");
+}
+
+// Returns text such as "lacks records of 2 partitions; the last complete one is 50 s old", or "" if the newest restore
+// point is complete. REQUIRES: there is one.
+std::string DescribeLackOfNewest(const std::vector<RestorePointSummary>& restore_points, Timestamp now) {
+  const int64_t lacking = restore_points.back().partitions_lacking;
+  if (lacking == 0) return "";
+  const std::vector<Timestamp> times = TimesInOrder(restore_points, now);
+  std::optional<std::chrono::milliseconds> age;
+  for (size_t i = 0; i < restore_points.size(); ++i)
+    if (restore_points[i].partitions_lacking == 0)
+      age = std::chrono::milliseconds(std::max<int64_t>(now.value - times[i].value, 0));
+  const std::string text = absl::StrCat("lacks records of ", Counted(lacking, "partition", "partitions"));
+  if (!age) return absl::StrCat(text, "; no restore point is complete");
+  return absl::StrCat(text, "; the last complete one is ", DescribeAge(*age), " old");
 }
 
 void WarnOfTimesOutOfOrder(const std::vector<RestorePointSummary>& restore_points) {
@@ -225,6 +243,8 @@ std::chrono::milliseconds OpenedBackup::age() const {
 absl::Status OpenedBackup::ReportAge(const std::string& age_max, bool is_json) const {
   const std::string text = absl::StrCat("the newest restore point is ", DescribeAge(age()), " old");
   if (!is_json) PrintTo(stdout, "{}\n", text);
+  if (const std::string lack = DescribeLackOfNewest(history.restore_points, TimeOf(*store)); !lack.empty())
+    PrintTrouble(absl::StrCat("the newest restore point ", lack));
   if (age_max.empty() || age() <= *ParseTimeWithUnit(age_max)) return absl::OkStatus();  // the flag has checked it
   return WithExitCode(
       absl::FailedPreconditionError(absl::StrCat(text, ", and --max-age is ", age_max, "; check that the backup to ",

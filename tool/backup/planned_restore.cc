@@ -120,7 +120,9 @@ bool WarnOfFlaws(const RestorePlan& plan) {
       warn(name, partition.lacks_ranges ? "the catalog has lost entries" : "the backup did not get records",
            absl::StrCat("offsets ", gap.from.value, " to ", gap.to.value - 1));
     if (mark.end_is_unknown)
-      warn(name, "it had no leader then, or the catalog has lost an entry, so records may be missing",
+      warn(name,
+           "it had no leader then, the backup had no permission to read it, or the catalog has lost an entry, so "
+           "records may be missing",
            absl::StrCat("from offset ", mark.end.value));
     if (mark.may_be_compacted)
       warn(name, name.topic == kOffsetsTopic
@@ -388,6 +390,14 @@ absl::StatusOr<PlannedRestore> PlannedRestore::OfRanges(const OpenedBackup& back
 size_t PlannedRestore::partitions() const {
   return static_cast<size_t>(
       std::ranges::count_if(plan.partitions, [](const auto& each) { return !IsInternalTopic(each.first.topic); }));
+}
+
+absl::Status CheckNewestIsComplete(const OpenedBackup& backup, const RestoreFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanChosen(backup, flags, nullptr));
+  if (!WarnOfFlaws(plan)) return absl::OkStatus();
+  return WithExitCode(
+      absl::OutOfRangeError("the newest restore point is incomplete; look for the cause in the backup's log"),
+      ExitCode::kGap);
 }
 
 absl::Status ConcludeRestore(const AuditReport& report) {

@@ -55,6 +55,10 @@ struct PlannedRestore {
   size_t partitions() const;  // without Kafka's internal topics
 };
 
+// Fails as `restore --check` does if the newest restore point lacks a topic of --topic, or records of these topics.
+// Reads only the catalog. REQUIRES: the flags have no --at.
+absl::Status CheckNewestIsComplete(const OpenedBackup& backup, const RestoreFlags& flags);
+
 // Prints the audit's warnings, and returns its error.
 absl::Status ConcludeRestore(const AuditReport& report);
 

@@ -85,8 +85,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
                                          "such as 30d")
                                  ->check(Parses(ParseScrubPeriod))
                                  ->needs(check);
-  for (const char* flag :
-       {"--at", "--topic", "--exclude", "--partition", "--group", "--accept-gaps", "--on-gap", "--dry-run"})
+  for (const char* flag : {"--at", "--exclude", "--partition", "--group", "--accept-gaps", "--on-gap", "--dry-run"})
     scrub->excludes(command.get_option(flag));
   AddPathFlag(command, "--target-config", flags.target_config, "file that says how to connect to the target")
       ->needs(target);
@@ -132,7 +131,7 @@ absl::Status RunRestore(const RestoreFlags& flags) {
     return UsageError("--target or --log-dir is required, or --check or --dry-run");
   SLIP_RETURN_IF_ERROR(CheckRangeFlags(flags));
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
-  if (!flags.scrub.empty()) return RunScrub(flags.backup, flags.scrub, flags.age_max);
+  if (!flags.scrub.empty()) return RunScrub(flags);
   return flags.target.empty() ? RestoreToLogDir(flags) : RestoreToCluster(flags);
 }
 
