@@ -92,7 +92,7 @@ backup:
     maxAge: 2h  # it fails if the newest restore point is older, so keep this above the backup's interval.ms; "": no limit
     # By default a check downloads the whole newest restore point. It fails if that lacks a plain name of `topics`; patterns may match nothing.
     # A --topic here replaces those names: with "--topic=orders.*,.*" it fails if no topic matches orders.*.
-    # With --scrub=30d it reads today's thirtieth of all kept objects instead. It then needs a daily schedule, and notices no missing topic.
+    # With --scrub=30d it reads today's thirtieth of all kept objects instead. It then needs a daily schedule, and still checks the topics.
     extraArgs: []
     activeDeadlineSeconds: 86400  # a check fails after this time, so that one that hangs does not block the next
 

@@ -325,6 +325,8 @@ class ValuesTest(ProgramTestCase):
         self.check(EXIT_DONE, *self.command_of(self.render(values | {"excludeTopics": ["payments"]}), "Deployment"))
         example = re.search(r'"(--topic=.*?)"', (CHART / "values.yaml").read_text())[1]
         for more, code, words in (({}, EXIT_CANNOT_START, "matches 'payments'"),
+                                  ({"backup": {"check": {"schedule": "@daily", "extraArgs": ["--scrub=30d"]}}},
+                                   EXIT_CANNOT_START, "matches 'payments'"),
                                   ({"excludeTopics": ["pay.*"]}, EXIT_DONE, "3 topics"),
                                   ({"backup": {"check": {"schedule": "@daily", "extraArgs": [example]}}}, EXIT_DONE, "3 topics")):
             run = self.check(code, *self.command_of(self.render(values | more), "CronJob"))
@@ -336,7 +338,7 @@ class ValuesTest(ProgramTestCase):
                                  ({"settings": {"topics": "b,c", "topics.exclude": "x, c"}}, ["b", ".*"]),
                                  ({"extraArgs": ["-t", "b", "--topic=c,d", "--exclude", "d", "--exclude=e"]}, ["b,c", ".*"]),
                                  ({"backup": {"check": {"schedule": "@daily", "extraArgs": ["--topic=b"]}}}, ["b"]),
-                                 ({"backup": {"check": {"schedule": "@daily", "extraArgs": ["--scrub=30d"]}}}, [])):
+                                 ({"backup": {"check": {"schedule": "@daily", "extraArgs": ["--scrub=30d"]}}}, ["a", ".*"])):
             self.assertEqual(flag_values(self.render(BACKUP | {"topics": ["a"]} | values), "CronJob", "topic"), expected, values)
 
     def test_the_check_has_one_age_limit(self):
