@@ -65,6 +65,7 @@ mirror:
   # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out
   #   the topics mm2.*\.internal, .*\.replica, __.* and the groups console-consumer-.*, connect-.*, __.*
   #   unless excludeTopics, or groups.exclude in `settings`, replaces that list.
+  #   Topics that start with __ or a dot, and MirrorMaker's own, are left out in any case.
   defaults: mirrormaker
   # Pods share the partitions through a group at the target. Their user needs READ for the groups slipstream-mirror-* there.
   # mirrormaker: all mirrors with the same clusters and prefix are one group. Without the permission each copies everything.
@@ -107,7 +108,7 @@ volume:
   storageClassName: ""
 
 settings: {}  # further lines of the command's file, such as throttle: 50MB/s; they win over the values above. restore: only s3.*
-extraArgs: []
+extraArgs: []  # --topic, --exclude and --group replace the lists above; for restore and mirror.defaults=slipstream they add to them
 logFormat: ""  # text or json; default: text, but lines without time and level for restore and the check
 env: []
 envFrom: []

@@ -185,6 +185,21 @@ class ValuesTest(ProgramTestCase):
         self.assertIn(f"the topics {defaults['topics']} and the groups {defaults['groups']}\n", (CHART / "values.yaml").read_text())
         self.assertEqual(exclusions(LEAST | {"excludeTopics": ["a"]}), defaults | {"topics": "a"})
 
+    def test_the_notes_name_a_list_that_a_flag_replaces(self):
+        lists = {"topics": ["of-topics"], "excludeTopics": ["of-exclusions"], "groups": ["of-groups"]}
+        every = ["--topic=a", "--exclude", "b", "--group=c"]
+        for values, args, replaced in ((BACKUP | lists, every, ["groups", "topics", "exclusions"]),
+                                       (LEAST | lists, every, ["groups", "topics", "exclusions"]),
+                                       (FOLLOW | lists, ["-t", "a"], ["topics"]),
+                                       (BACKUP | lists, ["-Xtopics.exclude=a", "--property", "groups=b"], ["groups", "exclusions"]),
+                                       (BACKUP | {"settings": {"topics": "of-settings"}}, every, ["settings"]),
+                                       (LEAST | lists, ["--topic-prefix=a", "--group-id=b", "--throttle", "1MB/s"], []),
+                                       (FLAGS | lists, every, []),
+                                       (BACKUP | lists | {"command": "restore"}, every, [])):
+            installed = subprocess.run(["helm", "install", "rel", CHART, "--values=-", "--dry-run=client", "--output=json"], check=True,
+                                       input=json.dumps(values | {"extraArgs": args}), text=True, capture_output=True, timeout=60)
+            self.assertEqual(re.findall(r"\bof-(\w+)", json.loads(installed.stdout)["info"]["notes"]), replaced, (values, args))
+
     def test_two_pods_copy_a_compacted_topic_once(self):
         def records_at(cluster):
             return self.check(EXIT_DONE, "consume", "-b", cluster, "-t", "orders", "--from-beginning", "--timeout-ms=1000").stdout.splitlines()
