@@ -20,6 +20,12 @@ constexpr std::chrono::seconds kLoadRebalanceInterval{60};
 constexpr int64_t kChangedLoadFraction = 4;
 constexpr std::chrono::milliseconds kRetryPause{500};
 constexpr std::chrono::seconds kLeaveTimeout{1};
+
+absl::Status AddRemedyForJoin(const absl::Status& joined) {
+  if (!absl::IsPermissionDenied(joined)) return joined;
+  return absl::PermissionDeniedError(absl::StrCat(joined.message(), "; allow its user to READ that group there"));
+}
+
 }  // namespace
 
 Membership::Membership(TaskGroup& owner, ClientConfig client, const ClusterMetadata& target,
@@ -52,7 +58,7 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
       co_return co_await CopyAlone(joined);
     join_failure_ = Annotate(joined, absl::StrCat("cannot join group ", group_id_));
     const bool lasts = std::chrono::steady_clock::now() - last_joined > kSessionTimeout;
-    if (!IsRetriable(joined) || lasts) failure.Note(joined);
+    if (!IsRetriable(joined) || lasts) failure.Note(AddRemedyForJoin(joined));
     if (!joined.ok()) {
       co_await pause_.For(kRetryPause);
       continue;

@@ -93,6 +93,7 @@ RunStatus MirrorStatus::Status() {
   status.partitions.reserve(status.counts.partitions);
   for (const auto& [clusters, mirror] : mirrors_) {
     status.clusters.push_back(clusters);
+    const absl::Status join_failure = mirror->JoinFailure();
     for (const auto& [name, partition] : mirror->partitions()) {
       const bool is_elsewhere = partition->state() == MirrorState::kElsewhere;
       if (is_elsewhere && mirror->has_share()) continue;  // the status of that mirror has it
@@ -103,15 +104,21 @@ RunStatus MirrorStatus::Status() {
         shown.state = NameOf(MirrorState::kFailed);
         AddClusterTrouble(*mirror, shown);
         shown.severity = NoticeSeverity::kError;
+      } else if (is_elsewhere && absl::IsPermissionDenied(join_failure)) {
+        shown.state = NameOf(MirrorState::kFailed);
+        shown.reason = std::string(join_failure.message());
+        shown.reason_code = join_failure.code();
+        shown.severity = NoticeSeverity::kError;
+        ++status.counts.failed;
+        if (mirror->cluster_trouble().ok()) {  // otherwise the totals have counted it
+          ++status.counts.partitions;
+          ++status.counts.lag_unknown;
+        }
       } else if (is_elsewhere) {
         shown.state = NameOf(MirrorState::kFindingPosition);
         shown.reason = "the target's group coordinator has not said yet which mirror copies this partition";
         shown.severity = NoticeSeverity::kWarning;
         shown.awaits_leader = 1;
-        if (const absl::Status failure = mirror->JoinFailure(); absl::IsPermissionDenied(failure)) {
-          shown.reason = std::string(failure.message());
-          shown.reason_code = failure.code();
-        }
       }
       if (shown.reason.empty()) AddTroubleOfMirror(*mirror, *partition, shown);
     }
