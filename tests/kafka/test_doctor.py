@@ -63,6 +63,13 @@ class DoctorTest(KafkaTestCase):
             listed = self.check(EXIT_DONE, "doctor", "--list", "-b", self.cluster.bootstrap, "--group", pattern).stdout
             self.assertEqual(re.findall(r"(?m)^group .* (\S+)$", listed), groups)
 
+    def test_the_advice_on_a_forbidden_group_works(self):
+        self.driver.commit_offset("named", "unseen", 4)
+        address = self.cluster.address(self.cluster.brokers + 1)
+        command = "doctor", "--list", "-b", address, "--config", self.config, "-t", "named", "--group", "unseen"
+        self.follow_advice(self.check(EXIT_RUNTIME, *command).stderr)
+        self.assertRegex(self.check(EXIT_DONE, *command).stdout, r"(?m)^group +1 +6 +unseen$")
+
     def lead(self, name, *flags):
         return self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
 

@@ -12,6 +12,7 @@
 #include "log/status.h"
 #include "log/topic_partition.h"
 #include "mirror/plan/advice.h"
+#include "session/login/login.h"
 #include "tool/doctor/system_checks.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"
@@ -40,8 +41,22 @@ asio::awaitable<absl::StatusOr<std::vector<std::string>>> FindHidden(ClusterClie
   co_return hidden;
 }
 
+// Returns true if the cluster shows no topic of its users, and has no ACLs that could hide one.
+bool IsEmptyWithoutAcls(ClusterCheckup& checkup) {
+  if (!std::ranges::all_of(checkup.metadata().topics, [](const auto& topic) { return topic.second.internal; }))
+    return false;
+  // A hosted cluster may keep its permissions elsewhere.
+  const std::shared_ptr<Login>& login = checkup.security().sasl.login;
+  if (login != nullptr && !login->source().how_to_allow.empty()) return false;
+  return absl::IsUnimplemented(checkup.AskAdmin([](Admin& admin) -> asio::awaitable<absl::Status> {
+    const auto acls = co_await admin.DescribeTopicAcls();
+    co_return acls.status();
+  }));
+}
+
 asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const ClusterCheckup& checkup,
-                                           const TopicChoice& choice, std::vector<std::string>& chosen) {
+                                           const TopicChoice& choice, bool is_empty_without_acls,
+                                           std::vector<std::string>& chosen) {
   SLIP_CO_RETURN_IF_ERROR(choice.patterns.status());
   const TopicPatterns& patterns = *choice.patterns;
   TopicNames names;
@@ -56,10 +71,12 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> explained, patterns.ExplainMisses(names));
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHidden(cluster, misses));
   const char* const lead_in = names.offered.empty() ? ". The cluster may be empty. If it has ACLs, " : "; ";
+  const std::string hint = is_empty_without_acls
+                               ? std::string(". The cluster seems to be empty")
+                               : absl::StrCat(lead_in, "topics that this client may not describe do not show: ",
+                                              HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}));
   for (size_t i = 0; i < misses.size(); ++i)
-    if (std::ranges::find(hidden, misses[i]) == hidden.end())
-      checkup.Warn("topics", explained[i], lead_in, "topics that this client may not describe do not show: ",
-                   HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}));
+    if (std::ranges::find(hidden, misses[i]) == hidden.end()) checkup.Warn("topics", explained[i], hint);
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
                            patterns.ExplainExclusions(names.offered, choice.exclude, "topic"));
   for (const std::string& sentence : excluded) checkup.Warn("topics", sentence);
@@ -105,8 +122,9 @@ size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::s
 
 std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice& choice) {
   std::vector<std::string> chosen;
+  const bool is_empty = IsEmptyWithoutAcls(checkup);
   const absl::Status searched =
-      checkup.Ask([&](ClusterClient& cluster) { return SearchTopics(cluster, checkup, choice, chosen); });
+      checkup.Ask([&](ClusterClient& cluster) { return SearchTopics(cluster, checkup, choice, is_empty, chosen); });
   if (!searched.ok())
     checkup.Fail("topics", searched.message());
   else if (!chosen.empty())

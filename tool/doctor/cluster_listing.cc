@@ -15,9 +15,11 @@
 #include "audit/missed_groups.h"
 #include "fetcher/client/partition_reader.h"
 #include "log/status.h"
+#include "mirror/plan/advice.h"
 #include "mirror/position/checkpoint_store.h"
 #include "session/admin/ask_at_once.h"
 #include "settings/printable.h"
+#include "tool/exit_code.h"
 #include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -30,6 +32,7 @@ struct ClusterContents {
   std::map<TopicPartition, int64_t> bytes;  // of those whose leaders show them
   absl::Status sizes_failure;               // why others are missing
   GroupsWithOffsets groups;
+  std::vector<std::string> forbidden_groups;  // of the plain names in --group
 };
 
 // A sum that is unknown as soon as one of its parts is.
@@ -45,6 +48,17 @@ struct KnownSum {
   bool is_known = true;
 };
 
+// Returns the plain names among `groups` that match no group whose offsets were read.
+std::vector<std::string> NamesOfUnreadGroups(const TopicPatterns& groups, const GroupsWithOffsets& found) {
+  std::vector<std::string> read;
+  for (const FetchedOffsetsOfGroup& group : found.groups)
+    if (group.error_code == KafkaError::kNone) read.push_back(group.group_id);
+  const std::vector<std::string> misses = groups.FindMisses(read).value_or(std::vector<std::string>());
+  std::vector<std::string> names = groups.LiteralNames();
+  std::erase_if(names, [&misses](const std::string& name) { return std::ranges::find(misses, name) == misses.end(); });
+  return names;
+}
+
 asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientConfig& client, Admin& admin,
                                           const std::vector<std::string>& topics, const TopicPatterns& groups,
                                           ClusterContents& contents) {
@@ -58,6 +72,10 @@ asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientC
   // Groups first, so that no offset is after its end.
   const Admin::GroupFilter is_chosen = [&groups](const ListedGroup& group) { return groups.Matches(group.group_id); };
   contents.groups = co_await admin.ReadGroups(is_chosen, std::set<std::string>());
+  // A broker leaves out the groups that a client may not describe, unless it is asked for them by name.
+  std::vector<std::string> unread = NamesOfUnreadGroups(groups, contents.groups);
+  const auto forbidden = co_await admin.FindForbiddenGroups(std::move(unread), /*describe=*/true);
+  if (forbidden.ok()) contents.forbidden_groups = *forbidden;  // otherwise they count as patterns without a match
   PartitionReader reader(checkup.io(), client, checkup.metadata(), "cluster");
   contents.starts = co_await reader.StartsOf(partitions);
   contents.ends = co_await reader.EndsOf(partitions);
@@ -77,16 +95,11 @@ asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientC
   co_return contents.groups.incomplete;
 }
 
-// Returns the first error that hides a partition's offsets.
-absl::Status PrintListedTopic(const std::string& name, const TopicMetadata& topic, const ClusterContents& contents,
-                              bool json) {
-  absl::Status failure;
+void PrintListedTopic(const std::string& name, const TopicMetadata& topic, const ClusterContents& contents, bool json) {
   KnownSum offsets, bytes;
   for (const auto& [index, leader] : topic.partitions) {
     const TopicPartition partition{name, index};
     const absl::StatusOr<Offset>&start = contents.starts.at(partition), &end = contents.ends.at(partition);
-    failure.Update(start.status());
-    failure.Update(end.status());
     offsets.Add(start.ok() && end.ok() ? std::optional(*end - *start) : std::nullopt);
     const auto size = contents.bytes.find(partition);
     bytes.Add(size == contents.bytes.end() ? std::nullopt : std::optional(size->second));
@@ -100,15 +113,36 @@ absl::Status PrintListedTopic(const std::string& name, const TopicMetadata& topi
   else
     PrintTo(stdout, "topic {:>10} {:>14} {:>10}  {}\n", topic.partitions.size(), offsets.AsText(),
             bytes.is_known ? HumanBytes(static_cast<double>(bytes.sum)) : "?", Printable(name));
-  return failure;
 }
 
-// Returns the groups that it has printed.
-std::vector<std::string> PrintListedGroups(ClusterContents& contents, bool json) {
-  std::vector<std::string> printed;
+// Prints each error that hides a partition's offsets once, and returns the first.
+absl::Status ReportUnknownOffsets(const ClusterContents& contents) {
+  absl::Status first;
+  std::set<std::string> reported;
+  for (const auto& [partition, start] : contents.starts) {
+    const absl::Status& error = start.ok() ? contents.ends.at(partition).status() : start.status();
+    if (error.ok() || !reported.emplace(error.message()).second) continue;
+    PrintTrouble(Printable(error.message()));
+    first.Update(MarkReported(error));
+  }
+  return first;
+}
+
+struct PrintedGroups {
+  std::vector<std::string> names;
+  std::map<std::string, std::string> warnings;  // the first one of each group
+};
+
+PrintedGroups PrintListedGroups(ClusterContents& contents, bool json) {
+  PrintedGroups printed;
   std::ranges::sort(contents.groups.groups, {}, &FetchedOffsetsOfGroup::group_id);
   bool has_head = json;
   for (const FetchedOffsetsOfGroup& group : contents.groups.groups) {
+    // A client that may describe the cluster gets all groups in the list, but not all their offsets.
+    if (group.error_code != KafkaError::kNone)
+      printed.warnings.try_emplace(group.group_id,
+                                   absl::StrCat("its offsets cannot be read: ", KafkaErrorName(group.error_code)));
+    const bool is_ours = absl::StartsWith(group.group_id, kMirrorGroups);  // it keeps checkpoints, and reads nothing
     int64_t partitions = 0;
     KnownSum lag;
     for (const FetchedOffsetsOfTopic& topic : group.topics)
@@ -116,13 +150,16 @@ std::vector<std::string> PrintListedGroups(ClusterContents& contents, bool json)
         const auto end = contents.ends.find({topic.name, offset.partition_index});
         if (end == contents.ends.end() || offset.committed_offset.value < 0) continue;
         ++partitions;
-        lag.Add(end->second.ok() ? std::optional(std::max<int64_t>(*end->second - offset.committed_offset, 0))
-                                 : std::nullopt);
+        const bool is_comparable = !is_ours && end->second.ok();
+        const bool is_after_end = is_comparable && offset.committed_offset > *end->second;
+        lag.Add(is_comparable && !is_after_end ? std::optional(*end->second - offset.committed_offset) : std::nullopt);
+        if (is_after_end)
+          printed.warnings.try_emplace(
+              group.group_id, absl::StrCat("its offset ", offset.committed_offset.value, " in ", end->first.ToString(),
+                                           " is after the high watermark ", end->second->value));
       }
     if (partitions == 0) continue;
-    printed.push_back(group.group_id);
-    const bool is_ours = absl::StartsWith(group.group_id, kMirrorGroups);  // it keeps checkpoints, and reads nothing
-    if (is_ours) lag.Add(std::nullopt);
+    printed.names.push_back(group.group_id);
     if (!std::exchange(has_head, true)) PrintTo(stdout, "\n{:>16} {:>14}\n", "partitions", "lag");
     if (json)
       PrintJsonLine({{"type", "group"}, {"group", group.group_id}, {"partitions", partitions}, {"lag", lag.AsJson()}});
@@ -130,6 +167,16 @@ std::vector<std::string> PrintListedGroups(ClusterContents& contents, bool json)
       PrintTo(stdout, "group {:>10} {:>14}  {}\n", partitions, is_ours ? "-" : lag.AsText(), Printable(group.group_id));
   }
   return printed;
+}
+
+// `found`: the groups that were printed, or reported as forbidden.
+void WarnOfUnlistedGroups(const TopicPatterns& groups, const std::vector<std::string>& found, bool has_topics) {
+  constexpr char kWhere[] = "in these topics, unless this client lacks the permission DESCRIBE for that group";
+  if (!groups.MatchesAll()) {
+    for (const std::string& sentence : ExplainMissedGroups(groups, found, kWhere)) PrintTrouble(sentence);
+  } else if (found.empty() && has_topics) {
+    PrintTrouble(absl::StrCat("no group has offsets ", kWhere));
+  }
 }
 
 }  // namespace
@@ -148,12 +195,18 @@ absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, 
   const absl::Status asked = checkup.AskAdmin(
       [&](Admin& admin) { return AskContents(checkup, config.client, admin, topics, groups, contents); });
   if (!json) PrintTo(stdout, "{:>16} {:>14} {:>10}\n", "partitions", "offsets", "size");
-  for (const std::string& topic : topics)
-    failure.Update(PrintListedTopic(topic, checkup.metadata().topics.at(topic), contents, json));
-  const std::vector<std::string> printed = PrintListedGroups(contents, json);
+  for (const std::string& topic : topics) PrintListedTopic(topic, checkup.metadata().topics.at(topic), contents, json);
+  PrintedGroups printed = PrintListedGroups(contents, json);
+  failure.Update(ReportUnknownOffsets(contents));
   if (!contents.sizes_failure.ok()) PrintTrouble(absl::StrCat("sizes are missing: ", contents.sizes_failure.message()));
-  if (asked.ok() && !groups.MatchesAll())
-    for (const std::string& sentence : ExplainMissedGroups(groups, printed, "in these topics")) PrintTrouble(sentence);
+  for (const auto& [group, warning] : printed.warnings) checkup.Warn("groups", group, ": ", warning);
+  if (const std::vector<std::string>& forbidden = contents.forbidden_groups; !forbidden.empty()) {
+    const AclResources resources{.names = forbidden, .flag = "--group"};
+    checkup.Fail("groups", "this client may not describe ", ListTopics(forbidden), ": ",
+                 HowToAllow(checkup.address(), checkup.security(), {"Describe"}, resources));
+    printed.names.insert(printed.names.end(), forbidden.begin(), forbidden.end());
+  }
+  if (asked.ok()) WarnOfUnlistedGroups(groups, printed.names, !topics.empty());
   failure.Update(Annotate(asked, "groups are missing from the list"));
   return failure;
 }
