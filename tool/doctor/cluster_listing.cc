@@ -72,7 +72,7 @@ asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientC
   // Groups first, so that no offset is after its end.
   const Admin::GroupFilter is_chosen = [&groups](const ListedGroup& group) { return groups.Matches(group.group_id); };
   contents.groups = co_await admin.ReadGroups(is_chosen, std::set<std::string>());
-  // A broker leaves out the groups that a client may not describe, unless it is asked for them by name.
+  // A broker lists only the groups that a client may describe. A request by name shows whether one is forbidden.
   std::vector<std::string> unread = NamesOfUnreadGroups(groups, contents.groups);
   const auto forbidden = co_await admin.FindForbiddenGroups(std::move(unread), /*describe=*/true);
   if (forbidden.ok()) contents.forbidden_groups = *forbidden;  // otherwise they count as patterns without a match
@@ -171,7 +171,7 @@ PrintedGroups PrintListedGroups(ClusterContents& contents, bool json) {
 
 // `found`: the groups that were printed, or reported as forbidden.
 void WarnOfUnlistedGroups(const TopicPatterns& groups, const std::vector<std::string>& found, bool has_topics) {
-  constexpr char kWhere[] = "in these topics, unless this client lacks the permission DESCRIBE for that group";
+  constexpr char kWhere[] = "in these topics; a client sees only groups for which it has the permission DESCRIBE";
   if (!groups.MatchesAll()) {
     for (const std::string& sentence : ExplainMissedGroups(groups, found, kWhere)) PrintTrouble(sentence);
   } else if (found.empty() && has_topics) {
