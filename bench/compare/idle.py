@@ -84,9 +84,10 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
             for name in in_turns(options.beside, options.rounds):
                 keep(rows, slipstream_phase(cluster, directory, options.idle, options, name, is_first=not rows))
             return median_rows(rows)
-        keep(rows, slipstream_phase(cluster, directory, options.idle, options, is_first=True))
-        note("slipstream, the busy one alone")  # only now is the leader warm, and has the idle partitions, as for Kafka's follower
-        keep(rows, slipstream_phase(cluster, directory, 0, options))
+        note("warming the leader up with them")
+        slipstream_phase(cluster, directory, options.idle, options, is_first=True)
+        for idle in (0, options.idle):  # the leader has the idle partitions in both, as for Kafka's follower
+            keep(rows, slipstream_phase(cluster, directory, idle, options))
         follower = cluster.add_broker()
         driver.reassign(BUSY, [[1, follower]])
         driver.wait_for_full_isr(BUSY)
