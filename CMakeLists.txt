@@ -144,6 +144,8 @@ if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|i.86)$")
   target_compile_definitions(slipstream_log PUBLIC BOOST_ASIO_HAS_THREAD_KEYWORD_EXTENSION=1)
 endif()
 
+# Ninja compiles targets in this order. The program's own groups are the largest: if they came last, the other cores would wait.
+slipstream_folder(tool slipstream_command_settings slipstream_audit slipstream_backup slipstream_link slipstream_controller fmt absl::time)
 slipstream_folder(throttle slipstream_log)
 slipstream_folder(session slipstream_log)
 slipstream_folder(fetcher slipstream_session slipstream_throttle PkgConfig::PCRE2)
@@ -179,7 +181,6 @@ include(cmake/released_headers.cmake)
 target_include_directories(slipstream_engine INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/released>)
 add_library(slipstream::slipstream ALIAS slipstream_engine)
 
-slipstream_folder(tool slipstream_command_settings slipstream_audit slipstream_backup slipstream_link slipstream_controller fmt absl::time)
 # The page that --http serves is a part of the program.
 set(page ${PROJECT_SOURCE_DIR}/tool/http/page.html)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})
