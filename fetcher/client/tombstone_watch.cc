@@ -180,9 +180,11 @@ asio::awaitable<absl::Status> TombstoneWatch::Update() {
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMarks());
   const absl::Status described = co_await DescribeTopics();
   if (!described.ok() && phase_ == Phase::kRunning) co_return described;
-  // No later run meets these holes again, so the last update judges them by Kafka's defaults if it has to.
-  for (const auto& [partition, watched] : partitions_)
-    if (phase_ != Phase::kRunning && watched.hole_at >= Timestamp{0}) topics_.try_emplace(partition.topic);
+  // No later run learns of a hole or of accepted keys, so the last update goes by Kafka's defaults if it has to.
+  for (const auto& [partition, watched] : partitions_) {
+    const bool has_news = watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt != watched.stored.is_in_doubt;
+    if (phase_ != Phase::kRunning && has_news) topics_.try_emplace(partition.topic);
+  }
   KeyMarks changed;
   for (auto& [partition, watched] : partitions_) {
     const Cleaning* const cleaning = CleaningOf(partition, watched);

@@ -49,7 +49,7 @@ class TombstoneWatchTest : public FollowerFixture {
   template <class Steps>
   void RunWatch(std::vector<TombstoneWatch::Copy> copies, const Steps& steps) {
     TombstoneWatch watch(io_, client_of_source_->metadata(),
-                         {follow_.client, TopicPatterns(), std::make_unique<MarksInMemory>(marks_, failure_),
+                         {follow_.client, accepted_, std::make_unique<MarksInMemory>(marks_, failure_),
                           [&copies] { return copies; }, [this](const FollowNotice& notice) { said_ += notice.text; }});
     bool has_ended = false;
     asio::co_spawn(io_, watch.Run(), [&](const std::exception_ptr&) { has_ended = true; });
@@ -67,6 +67,7 @@ class TombstoneWatchTest : public FollowerFixture {
 
   const TopicPartition partition_{"users", 0};
   std::unique_ptr<ClusterClient> client_of_source_;
+  TopicPatterns accepted_;
   KeyMarks marks_;
   absl::Status failure_;
   std::string said_;
@@ -84,6 +85,14 @@ TEST_F(TombstoneWatchTest, AnUnreadTimeIsNotCalledLongAgo) {
   RunWatch({{partition_}}, [&](TombstoneWatch& watch) { watch.OnHole(partition_); });
   EXPECT_NE(said_.find("was not checked for deleted keys"), std::string::npos) << said_;
   EXPECT_EQ(said_.find("--accept-keys"), std::string::npos) << said_;
+}
+
+TEST_F(TombstoneWatchTest, AcceptedKeysAreStoredAlthoughTheSourceIsAway) {
+  marks_[partition_] = {.whole_at = Timestamp{1}, .is_in_doubt = true};
+  accepted_ = *TopicPatterns::Parse({partition_.topic});
+  StopServing();
+  RunWatch({{partition_}}, [&](TombstoneWatch& watch) { Await(watch.Finish()); });
+  EXPECT_FALSE(marks_[partition_].is_in_doubt);
 }
 
 TEST_F(TombstoneWatchTest, ANewCopyThatMovesAtOnceGetsNoMark) {
