@@ -53,6 +53,7 @@ class FollowerFixture : public LeaderTest {
   }
 
   void Follow(bool until_caught_up = true) {
+    ended_.reset();
     auto logs = LogManager::Open(copy_io_, {.log_dirs = copy_dirs_, .log = log_config_});
     SLIP_CHECK(logs.ok());
     copies_ = *std::move(logs);

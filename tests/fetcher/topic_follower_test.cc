@@ -116,7 +116,6 @@ TEST_F(TopicFollowerTest, Log052_CheckpointsSayWhatALogHoldsBeforeItsFetcherHasB
   StopFollowing();
   follower_.reset();
   ASSERT_TRUE(copies_->Close().ok());
-  ended_.reset();
   asio::ip::tcp::acceptor silent(io_, {asio::ip::address_v4::loopback(), 0});
   std::vector<asio::ip::tcp::socket> taken;
   asio::co_spawn(io_, TakeAll(silent, taken), asio::detached);

@@ -53,7 +53,6 @@ class FollowedTopicsTest : public FollowerFixture {
   void CatchUp() {
     follower_.reset();
     if (copies_ != nullptr) SLIP_CHECK(copies_->Close().ok());
-    ended_.reset();
     Follow(/*until_caught_up=*/true);
     RunUntil([this] { return follower_->CaughtUp(); });
     StopFollowing();
@@ -168,7 +167,6 @@ TEST_F(FollowedTopicsTest, Inv16_NothingIsLeftOfATopicThatWasCreatedAgainWithFew
     ASSERT_TRUE(copies.ok()) << copies.status();
     const auto leads = TopicCatalog::Open(**copies, SystemFileIo(), copy_dirs_[0]);
     EXPECT_TRUE(leads.ok()) << leads.status();
-    ended_.reset();
     StopServing();
   }
 }
@@ -211,9 +209,11 @@ TEST_F(FollowedTopicsTest, Inv16_OneAnswerThatNamesAnotherTopicDropsNoCopy) {
   follow_.fetcher.gap_policy = GapPolicy::kRestart;
   FollowTwoTopics();
   const Uuid id = *copies_->Find({"t2", 0})->topic_id();
+  StopServing();  // or the follower hears the wrong id for as long as the disk needs for t3
+  Reopen();
+  Create("t3");  // shows that the follower has read an answer
   catalog_->Find("t2")->id = Uuid{9, 9};
-  Create("t3");
-  follower_->Resize(2);  // has the metadata looked at
+  Serve();
   RunUntil([this] { return follower_->Snapshot().partitions == 3 || Told("dropped"); });
   HostedTopic& topic = *catalog_->Find("t2");
   topic.id = id;

@@ -70,7 +70,6 @@ class TroubledPartitionTest : public FollowerFixture {
     ASSERT_TRUE(ended_->ok()) << *ended_;
     follower_.reset();
     ASSERT_TRUE(copies_->Close().ok());
-    ended_.reset();
     told_of_copy_.clear();
   }
   // REQUIRES: no fetcher may append to the log. Use ReportedEnd to wait for one.
@@ -103,6 +102,7 @@ TEST_F(TroubledPartitionTest, ARunWithoutAnEndGoesOnBesideAGap) {
   MakeGap();
   Follow(/*until_caught_up=*/false);
   RunUntil([this] { return Told(kGapOfT2) && ReportedEnd("t1") == Offset{10}; });
+  RunUntil([this] { return follower_->Snapshot().awaiting_leader == 0; });
   EXPECT_FALSE(follower_->CaughtUp());
   EXPECT_THAT(follower_->PartitionSnapshots(),
               ElementsAre(Field(&PartitionSnapshot::state, PartitionState::kFetching),

@@ -26,8 +26,8 @@ class FakeRemoteStorage final : public RemoteStorage {
   std::vector<EpochStart> epochs = {{LeaderEpoch{0}, Offset{0}}};
   std::string producer_snapshot = EncodeProducerSnapshot(ProducerStateTable());
 
-  // From now on calls wait for Release(), as those of a slow storage do.
-  void Hold() { Set(true); }
+  // From now on calls wait for Release(), as those of a slow storage do. Returns how many calls came before.
+  size_t Hold() { return Set(true); }
   void Release() { Set(false); }
   std::vector<Asked> asked() {
     const std::lock_guard lock(mutex_);
@@ -46,10 +46,11 @@ class FakeRemoteStorage final : public RemoteStorage {
   absl::StatusOr<std::string> ProducerSnapshot(const RemoteSegment&) override { return producer_snapshot; }
 
  private:
-  void Set(bool held) {
+  size_t Set(bool held) {
     const std::lock_guard lock(mutex_);
     held_ = held;
     changed_.notify_all();
+    return asked_.size();
   }
 
   std::mutex mutex_;

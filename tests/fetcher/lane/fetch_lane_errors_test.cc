@@ -178,6 +178,7 @@ TEST_F(FetchLaneErrorsTest, Ft39_AGoodAnswerWithoutRecordsForgetsEarlierFailures
   EXPECT_EQ(Health(kP0), PartitionHealth::kFailed);
   PollUntilAskedAt(kP0, 0);
   Serve({{{.partition = kP0, .high_watermark = 0}}});
+  TryOnlyOnce();
   Serve({{{.partition = kP0, .error = KafkaError::kNotLeaderOrFollower}}});
   EXPECT_EQ(Health(kP0), PartitionHealth::kDelayed) << "an ordinary pause";
 }

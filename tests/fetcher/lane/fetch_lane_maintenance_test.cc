@@ -15,9 +15,12 @@ class HandClock final : public Clock {
     ahead_ += look_takes;
     return now;
   }
-  TimePoint Now() override { return Clock::Now() + ahead_; }
+  TimePoint Now() override { return stopped_at_.value_or(Clock::Now()) + ahead_; }
+  // A round of upkeep has a time limit, which a slow disk would use up.
+  void IgnoreRealTime() { stopped_at_ = Clock::Now(); }
 
  private:
+  std::optional<TimePoint> stopped_at_;
   std::chrono::milliseconds ahead_{0};
 };
 
@@ -103,7 +106,9 @@ TEST_F(FetchLaneMaintenanceTest, Log58_FilesOfManyLogsLeaveTheDiskInOneTurn) {
   kind_ = LaneKind::kIdle;
   for (const TopicPartition& partition : {kP0, kP1, kP2}) FillOld(partition);
   clock_.now = Timestamp{60'000};
+  clock_.IgnoreRealTime();
   StartWith({kP0, kP1, kP2});
+  for (const TopicPartition& partition : {kP0, kP1, kP2}) EXPECT_EQ(Log(partition).segment_count(), 1u);
   ServeUntil([this] { return Deleted(kP0) + Deleted(kP1) + Deleted(kP2) == 0; });
 }
 
@@ -114,7 +119,8 @@ TEST_F(FetchLaneMaintenanceTest, Log58_APartitionThatIsRemovedTakesItsDeletedFil
   FillOld(kP0);
   clock_.now = Timestamp{60'000};
   StartWith({kP0, kP1});
-  ServeUntil([this] { return queue_.removals > 0; });
+  const ScriptedFetch no_news{.partitions = {{.partition = kP0, .high_watermark = 10}}};
+  ServeUntil([this] { return queue_.removals > 0; }, no_news);
   bool removed = false;
   lane_->Remove({kP0}, [&] { removed = true; });
   RunUntil([&] { return removed; });
@@ -160,6 +166,7 @@ class SlowUpkeepTest : public FetchLaneMaintenanceTest {
     for (const TopicPartition& partition : {kP0, kP1, kP2}) FillOld(partition);
     clock_.now = Timestamp{60'000};
     clock_.look_takes = std::chrono::milliseconds(5);
+    clock_.IgnoreRealTime();
     StartWith({kP0, kP1, kP2});
     return std::ranges::count_if(logs_, [](const auto& log) { return log.second->segment_count() == 1; });
   }

@@ -114,10 +114,13 @@ TEST_F(FetchLaneQuestionsTest, Ft41_QuestionsThatAreNeverAnsweredDelayTheirParti
 TEST_F(FetchLaneQuestionsTest, ALeaderThatAnswersNoQuestionWhileNothingIsFetchedIsLost) {
   leader_.truncation_on_fetch = false;
   Fill(kP0, Batch(0, 5, 4));
-  leader_.on_epoch_look_up = [](const std::vector<EpochQuery>&) { return absl::DeadlineExceededError("no answer"); };
+  leader_.on_epoch_look_up = [this](const std::vector<EpochQuery>&) {
+    if (leader_.epoch_look_ups.size() == 2) leader_.HoldLookUps();  // two must be enough
+    return absl::DeadlineExceededError("no answer");
+  };
   Start();
   Add(kP0);
-  RunUntil([this] { return leader_.epoch_look_ups.size() == 2; });
+  RunUntil([this] { return leader_.epoch_look_ups.size() >= 2; });
   EXPECT_THAT(events_.leader, Contains("lost: no answer"));
 }
 

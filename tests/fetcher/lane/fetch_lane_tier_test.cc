@@ -168,8 +168,7 @@ TEST_F(FetchLaneTierTest, Ts08_AnErrorOfRemoteStorageIsToldAndTriedAgainFromTheS
   EXPECT_FALSE(events_.failed[0].for_good);
   EXPECT_EQ(End(kP0), 5) << "the log is as it was";
   EXPECT_THAT(events_.persisted, IsEmpty());
-  storage_.Hold();
-  ServeUntilStorageAsked(storage_.asked().size() + 1);
+  ServeUntilStorageAsked(storage_.Hold() + 1);
   storage_.failure = absl::OkStatus();
   storage_.Release();
   PollUntilAskedAt(kP0, 90);

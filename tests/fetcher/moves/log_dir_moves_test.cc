@@ -89,6 +89,7 @@ TEST_F(LogDirMovesTest, Ad04_ManyMoveOneAfterTheOther) {
   Follow(/*until_caught_up=*/false);
   RunUntil([this] { return follower_->CaughtUp(); });
   Wish(2);
+  for (size_t count = 1; count <= 6; ++count) RunUntil([&] { return In(2).size() >= count; });  // each takes fsyncs
   for (int32_t number = 0; number < 6; ++number) RunUntilMoved(2, {"t", number});
   EXPECT_EQ(In(2).size(), 6u);
   for (int32_t number = 0; number < 6; ++number) Append(*topic.Find(number), 1);
@@ -172,7 +173,6 @@ TEST_F(SlowMovesTest, Ad01_ALogIsNotCompactedWhileItMoves) {
   BeginMove(1);
   EXPECT_TRUE(paused());
   StopAndClose();
-  ended_.reset();
   Follow(/*until_caught_up=*/false);
   EXPECT_TRUE(paused()) << "the move goes on";
   Wish(0);
@@ -218,7 +218,6 @@ INSTANTIATE_TEST_SUITE_P(OneAndTwo, ThreadsOfMovesTest, testing::Values(1, 2));
 TEST_F(SlowMovesTest, Inv23_Pf33_AFutureLogOutlivesAStartWithoutTheDiskOfTheCurrentOne) {
   BeginMove(1);
   StopAndClose();
-  ended_.reset();
   copy_io_.before_write = [this](const std::filesystem::path& path) {
     const auto [end, at] = std::ranges::mismatch(copy_dirs_[0], path);
     return end == copy_dirs_[0].end() ? ErrnoToStatus(EIO, "open", path) : absl::OkStatus();
@@ -228,7 +227,6 @@ TEST_F(SlowMovesTest, Inv23_Pf33_AFutureLogOutlivesAStartWithoutTheDiskOfTheCurr
   EXPECT_TRUE(FutureIn(1));
   EXPECT_FALSE(follower_->moving()) << "nobody need wait for it";
   StopAndClose();
-  ended_.reset();
   copy_io_.before_write = nullptr;
   rate_.SetRate(kUnlimitedRate);
   Follow(/*until_caught_up=*/false);
@@ -246,7 +244,6 @@ TEST_F(SlowMovesTest, Ad01_AWishToStayEndsAMove) {
 TEST_F(SlowMovesTest, Ad01_TheNextProcessGoesOnWithAMove) {
   BeginMove(1);
   StopAndClose();
-  ended_.reset();
   rate_.SetRate(kUnlimitedRate);
   Follow(/*until_caught_up=*/false);
   ASSERT_EQ(copies_->futures().size(), 1u);
@@ -258,7 +255,6 @@ TEST_F(SlowMovesTest, Ad01_TheNextProcessGoesOnWithAMove) {
 TEST_F(SlowMovesTest, Ad01_ToBeToldTheSameWishesWithdrawsNoMove) {
   BeginMove(1);
   StopAndClose();
-  ended_.reset();
   told_of_copy_.clear();
   Follow(/*until_caught_up=*/false);
   RunUntil([this] { return Told("moving to "); });
