@@ -163,10 +163,16 @@ absl::StatusOr<std::vector<std::string>> TopicPatterns::ExplainExclusions(const 
   return sentences;
 }
 
+std::vector<std::string> TopicPatterns::Texts() const {
+  std::vector<std::string> texts;
+  texts.reserve(patterns_.size());
+  for (const NamePattern& pattern : patterns_) texts.push_back(pattern.text());
+  return texts;
+}
+
 std::vector<std::string> TopicPatterns::LiteralNames() const {
-  std::vector<std::string> names;
-  for (const NamePattern& pattern : patterns_)
-    if (ValidateTopicName(pattern.text()).ok()) names.push_back(pattern.text());
+  std::vector<std::string> names = Texts();
+  std::erase_if(names, [](const std::string& name) { return !ValidateTopicName(name).ok(); });
   return names;
 }
 

@@ -41,6 +41,7 @@ class TopicPatterns {
   absl::StatusOr<std::vector<std::string>> ExplainExclusions(const std::vector<std::string>& names,
                                                              const TopicPatterns& exclude,
                                                              absl::string_view noun) const;
+  std::vector<std::string> Texts() const;
   // Returns the patterns that are a topic's name as they stand, such as "db.orders".
   std::vector<std::string> LiteralNames() const;
   bool MatchesAll() const { return size() == 1 && patterns_.front().text() == ".*"; }

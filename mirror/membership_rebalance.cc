@@ -1,5 +1,6 @@
 // The part of Membership that takes part in one generation of the group: it joins, assigns as the leader, and takes its
 // share.
+#include <absl/container/flat_hash_set.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
@@ -26,15 +27,18 @@ bool IsSticky(const JoinGroupResponse& joined) {
   return absl::StartsWith(joined.protocol_name.value_or(""), kStickyProtocol);
 }
 
-// Returns ShareGrant::with_other_groups for the member `own`. `selections` and `shares`: by member.
-std::vector<MemberSelection> ListWithOtherGroups(const MemberSelection& own, const std::vector<ShareKey>& wanted,
-                                                 const std::vector<MemberSelection>& selections,
+// Returns ShareGrant::with_other_groups for the member at index `own`. The three lists are by member.
+std::vector<MemberSelection> ListWithOtherGroups(size_t own, const std::vector<MemberSelection>& selections,
+                                                 const std::vector<ShareMember>& claims,
                                                  const std::vector<Share>& shares) {
+  const absl::flat_hash_set<ShareKey> wanted(claims[own].wanted.begin(), claims[own].wanted.end());
   std::vector<MemberSelection> found;
   for (size_t i = 0; i < selections.size(); ++i) {
-    const MemberSelection& other = selections[i];
-    if (other.groups.empty() || other.groups == own.groups || std::ranges::find(found, other) != found.end()) continue;
-    if (std::ranges::any_of(wanted, [&](ShareKey key) { return shares[i].contains(key); })) found.push_back(other);
+    MemberSelection other = selections[i];
+    if (other.groups.empty() || other.groups == selections[own].groups) continue;
+    if (std::ranges::none_of(claims[i].wanted, [&](ShareKey key) { return wanted.contains(key); })) continue;
+    other.gets_common = std::ranges::any_of(shares[i], [&](const auto& entry) { return wanted.contains(entry.first); });
+    if (std::ranges::find(found, other) == found.end()) found.push_back(std::move(other));
   }
   return found;
 }
@@ -188,7 +192,7 @@ absl::StatusOr<std::vector<SyncGroupAssignment>> Membership::AssignSticky(const 
   std::map<std::pair<std::string, std::string>, std::vector<MemberSelection>> with_other_groups;  // by selection
   for (size_t i = 0; i < members.size(); ++i) {
     const auto [others, is_new] = with_other_groups.try_emplace({selections[i].topics, selections[i].groups});
-    if (is_new) others->second = ListWithOtherGroups(selections[i], claims[i].wanted, selections, shares);
+    if (is_new) others->second = ListWithOtherGroups(i, selections, claims, shares);
     grant.share = shares[i];
     grant.with_other_groups = others->second;
     assignments.push_back({members[i].member_id, EncodeGrant(grant)});

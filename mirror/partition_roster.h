@@ -81,7 +81,11 @@ class PartitionRoster : private Membership::Events {
   std::optional<Membership> membership_;  // nullopt: this mirror copies all
   // Of mirrors that share the partitions, by their texts. Parsed once, because they are used at each refresh.
   mutable std::map<std::string, absl::StatusOr<MirrorConfig>> others_selections_;
-  std::vector<MirrorConfig> with_other_groups_;  // what the members of ShareGrant::with_other_groups select
+  struct OtherMember {
+    MirrorConfig selection;
+    bool gets_common;
+  };
+  std::vector<OtherMember> with_other_groups_;  // ShareGrant::with_other_groups, parsed
   PartitionLoads loads_;
   MirroredTopics listed_;   // at the last Update; only with a membership
   MirrorTotals forgotten_;  // bytes and records of partitions that are gone

@@ -30,9 +30,10 @@ absl::StatusOr<MirrorConfig> ParseSelection(const std::string& text) {
 // A group selection has three lines: where the offsets go, `groups` and `groups_exclude`.
 constexpr char kOffsetsToCommits[] = "commits,", kOffsetsToCheckpoints[] = "checkpoints,";
 
+// Sorts them, because members compare their selections as text.
 std::string JoinGroupPatterns(const TopicPatterns& patterns) {
-  // No pattern matches a name of an empty list, so this returns the texts of all.
-  return absl::StrJoin(patterns.FindMisses({}).value_or(std::vector<std::string>()), ",");
+  const std::vector<std::string> texts = patterns.Texts();
+  return absl::StrJoin(std::set<std::string>(texts.begin(), texts.end()), ",");
 }
 
 absl::StatusOr<MirrorConfig> ParseMemberSelection(const MemberSelection& member) {
@@ -58,11 +59,12 @@ void PartitionRoster::OnOtherGroups(const std::vector<MemberSelection>& members)
   with_other_groups_.clear();
   for (const MemberSelection& member : members)
     if (absl::StatusOr<MirrorConfig> other = ParseMemberSelection(member); other.ok())
-      with_other_groups_.push_back(*std::move(other));
+      with_other_groups_.push_back({*std::move(other), member.gets_common});
 }
 
 std::optional<std::string> PartitionRoster::FindSkippedTopic(const FetchedOffsetsOfGroup& group) const {
-  for (const MirrorConfig& other : with_other_groups_) {
+  for (const auto& [other, gets_common] : with_other_groups_) {
+    if (!gets_common) continue;
     const bool writes = config_.commit_group_offsets ? other.commit_group_offsets : other.mirror_maker.checkpoints;
     if (writes && IsCopiedGroup({.group_id = group.group_id}, other).value_or(false)) continue;
     for (const FetchedOffsetsOfTopic& topic : group.topics) {
@@ -80,8 +82,8 @@ std::optional<std::string> PartitionRoster::FindSkippedTopic(const FetchedOffset
 }
 
 bool PartitionRoster::IsSharedWithOtherGroups(const std::string& topic) const {
-  return std::ranges::any_of(with_other_groups_, [&topic](const MirrorConfig& other) {
-    return other.groups.size() > 0 && IsWanted(topic, other).value_or(true);
+  return std::ranges::any_of(with_other_groups_, [&topic](const OtherMember& other) {
+    return other.selection.groups.size() > 0 && IsWanted(topic, other.selection).value_or(true);
   });
 }
 

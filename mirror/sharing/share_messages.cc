@@ -120,6 +120,7 @@ std::vector<int8_t> EncodeGrant(const ShareGrant& grant) {
     AppendShareText(member.topics, bytes);
     AppendShareText(member.groups, bytes);
   }
+  for (const MemberSelection& member : grant.with_other_groups) AppendShareNumber(member.gets_common ? 1U : 0U, bytes);
   return bytes;
 }
 
@@ -134,6 +135,11 @@ absl::StatusOr<ShareGrant> DecodeGrant(const std::vector<int8_t>& bytes) {
     MemberSelection& member = grant.with_other_groups.emplace_back();
     SLIP_ASSIGN_OR_RETURN(member.topics, TakeShareText(rest));
     SLIP_ASSIGN_OR_RETURN(member.groups, TakeShareText(rest));
+  }
+  if (rest.empty()) return grant;
+  for (MemberSelection& member : grant.with_other_groups) {
+    SLIP_ASSIGN_OR_RETURN(const uint64_t gets_common, TakeShareNumber(rest));
+    member.gets_common = gets_common != 0;
   }
   return grant;
 }

@@ -25,6 +25,7 @@ struct ShareClaim {
 // What another member has claimed to select.
 struct MemberSelection {
   std::string topics, groups;
+  bool gets_common = true;  // its share has a partition that both members select
   bool operator==(const MemberSelection&) const = default;
 };
 
@@ -33,7 +34,7 @@ struct ShareGrant {
   bool is_final = true;     // false: all members join again, after they have handed over what they lose
   bool was_closed = false;  // a claim of this generation was
   Share share;
-  // Of members that get partitions which this one selects too, and that select other consumer groups.
+  // The members that select some of the same partitions, but other consumer groups.
   std::vector<MemberSelection> with_other_groups;
   bool operator==(const ShareGrant&) const = default;
 };

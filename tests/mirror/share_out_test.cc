@@ -187,7 +187,7 @@ TEST(ShareMessages, OfFiftyThousandPartitionsFitIntoOneRecord) {
 TEST(ShareMessages, CarryTheMembersGroups) {
   const Share share = {{1, {kBusyLoadMin, false}}};
   const ShareClaim claim{.selection = "a.*\nab", .share = share, .groups = "commits,\napp\n"};
-  const ShareGrant grant{.share = share, .with_other_groups = {{"a.*\n", "commits,\napp\n"}, {"b\n", "\n\n"}}};
+  const ShareGrant grant{.share = share, .with_other_groups = {{"a.*\n", "commits,\napp\n"}, {"b\n", "\n\n", false}}};
   EXPECT_TRUE(DecodeClaim(EncodeClaim(claim)).value() == claim);
   EXPECT_TRUE(DecodeGrant(EncodeGrant(grant)).value() == grant);
 }

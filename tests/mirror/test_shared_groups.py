@@ -138,6 +138,22 @@ class SharedGroupsTest(TwoLeadersTestCase):
         deleting.wait_for_output("parcels: the target keeps records that the source has deleted: another mirror shares it")
         self.assertEqual([self.target.offset("parcels", partition, EARLIEST) for partition in range(2)], [0, 0])
 
+    def test_only_other_groups_hold_deletes_in_a_single_partition(self):
+        self.source.produce("orders", 0, range(10))
+        for group in "app", "app2":
+            self.source.commit(group, "orders", 0, 4)
+        flags = self.mirror_args("--exclude", "parcels", "--group-id", "copiers")
+        deleting = self.start_member(*flags, "--follow-deletes", "orders", "--group", "app,none.*")
+        self.wait_for_groups(deleting, 1, app="synced")
+        self.start_member(*flags, "--group", "none.*,app")
+        other = self.start_member(*flags, "--group", "app2")
+        self.wait_for_groups(other, 0, app2="failed")
+        self.source.delete_records("orders", 0, 3)
+        deleting.wait_for_output("orders: the target keeps records that the source has deleted: another mirror shares it")
+        self.assertEqual(self.target.offset("orders", 0, EARLIEST), 0)
+        self.assertEqual(other.terminate(), EXIT_DONE, other)
+        wait_until(lambda: self.target.offset("orders", 0, EARLIEST) == 3, lambda: str(deleting), step=0.3)
+
     def test_a_forbidden_group_is_a_missing_permission(self):
         self.target.proxy.refused = JOIN_GROUP
         run = self.start_member(*self.flags())
