@@ -176,4 +176,11 @@ std::vector<std::string> TopicPatterns::LiteralNames() const {
   return names;
 }
 
+std::vector<std::string> TopicPatterns::LiteralGroupNames() const {
+  std::vector<std::string> names = Texts();
+  std::erase_if(names,
+                [](const std::string& name) { return name.find_first_of("\\^$|?*+()[]{}") != std::string::npos; });
+  return names;
+}
+
 }  // namespace slipstream

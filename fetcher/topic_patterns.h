@@ -44,6 +44,8 @@ class TopicPatterns {
   std::vector<std::string> Texts() const;
   // Returns the patterns that are a topic's name as they stand, such as "db.orders".
   std::vector<std::string> LiteralNames() const;
+  // Returns the patterns without an operator other than the dot. A group's name can be any text, such as "team:app".
+  std::vector<std::string> LiteralGroupNames() const;
   bool MatchesAll() const { return size() == 1 && patterns_.front().text() == ".*"; }
   size_t size() const { return patterns_.size(); }
 

@@ -149,7 +149,7 @@ std::vector<TopicFacts> BackupAudit::ListTopics(const RestorePoint& restore_poin
 std::vector<std::string> BackupAudit::ListLackingGroups(const RestorePoint& restore_point) const {
   const absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups);
   if (!wanted.ok() || restore_point.source.topics.contains(kOffsetsTopic)) return {};  // that topic has all groups
-  std::vector<std::string> groups = wanted->LiteralNames();
+  std::vector<std::string> groups = wanted->LiteralGroupNames();
   std::erase_if(groups, [&](const std::string& group) { return restore_point.source.groups.contains(group); });
   return groups;
 }

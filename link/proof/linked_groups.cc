@@ -108,7 +108,7 @@ void LinkedGroups::AddMissingNames() {
   // The offsets of a group that has moved to the target expire at the source.
   for (const auto& [name, group] : link_.groups().groups()) known.push_back(name);
   const std::vector<std::string> misses = patterns.FindMisses(known).value_or(std::vector<std::string>());
-  for (const std::string& name : patterns.LiteralNames()) {
+  for (const std::string& name : patterns.LiteralGroupNames()) {
     if (!absl::c_linear_search(misses, name) || !link_.groups().IsWanted({.group_id = name}).value_or(true)) continue;
     GroupFacts& group = facts_.groups.emplace_back();
     group.name = group.copy_name = name;

@@ -96,7 +96,7 @@ void SourceGroups::ReportMisses(const std::vector<std::string>& listed) {
   if (!has_found_any_ || !config_.mirror_maker.source.empty() || std::exchange(has_sought_misses_, true)) return;
   // The audit reports a missing name, unless it sees only a share.
   std::vector<std::string> known =
-      config_.group_id.empty() ? config_.groups.LiteralNames() : std::vector<std::string>();
+      config_.group_id.empty() ? config_.groups.LiteralGroupNames() : std::vector<std::string>();
   known.insert(known.end(), listed.begin(), listed.end());
   known.insert(known.end(), expected_.begin(), expected_.end());
   for (const std::string& sentence : ExplainMissedGroups(config_.groups, known, "at the source"))

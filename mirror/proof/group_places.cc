@@ -27,7 +27,7 @@ absl::StatusOr<CommittedAtSource> CommittedBy(Admin& source, const FetchedOffset
 
 std::set<std::string> NamedGroups(const MirrorConfig& config) {
   std::set<std::string> named;
-  for (const std::string& name : config.groups.LiteralNames())
+  for (const std::string& name : config.groups.LiteralGroupNames())
     if (IsCopiedGroup({.group_id = name}, config).value_or(false)) named.insert(name);
   return named;
 }
@@ -143,7 +143,7 @@ void AddGroups(const GroupsAtSource& source, const MirrorConfig& config, AuditFa
   std::map<std::string, const TopicFacts*> topics;
   for (const TopicFacts& topic : facts.topics)
     if (topic.excuse.empty()) topics[topic.name] = &topic;
-  const std::vector<std::string> named = config.groups.LiteralNames();
+  const std::vector<std::string> named = config.groups.LiteralGroupNames();
   for (const auto& [name, committed] : source.offsets) {
     GroupFacts group;
     group.name = group.copy_name = name;

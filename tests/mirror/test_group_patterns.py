@@ -5,7 +5,7 @@ import re
 from two_leaders import TwoLeadersTestCase
 
 # isort: split
-from program_runs import EXIT_DONE
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE
 
 
 class GroupPatternsTest(TwoLeadersTestCase):
@@ -35,3 +35,14 @@ class GroupPatternsTest(TwoLeadersTestCase):
             with self.subTest(name):
                 run = self.check(EXIT_DONE, *words, "--group", ",".join([misses[0], "billing", misses[1]]))
                 self.assertEqual(re.findall("no group that matches '(.*?)'", run.stdout + run.stderr), misses, str(run))
+
+    def test_a_name_that_no_topic_could_have_is_a_plain_name_too(self):
+        self.source.produce("orders", 0, range(5))
+        self.source.commit("team:billing", "orders", 0, 4)
+        a, b = f"kafka://{self.source.proxy.address}/.*", f"kafka://{self.target.proxy.address}/.*"
+        for words in self.mirror_args("--until", "caught-up"), ["verify", "--complete", a, b]:
+            self.check(EXIT_DONE, *words, "--group", "team:billing")
+            for missing in "nope", "team:nope":
+                with self.subTest(command=words[0], group=missing):
+                    run = self.check(EXIT_DIVERGENCE, *words, "--group", f"team:billing,{missing}")
+                    self.assertIn(missing, run.stdout + run.stderr)

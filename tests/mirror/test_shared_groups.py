@@ -175,9 +175,10 @@ class SharedGroupsTest(TwoLeadersTestCase):
     def test_the_list_fails_for_a_named_group_that_is_forbidden(self):
         self.list_source(EXIT_DONE, "--group", "app,hidden")
         self.source.proxy.refused = DESCRIBE_GROUPS
-        lags, errors = self.list_source(EXIT_RUNTIME, "--group", "app,hidden")
-        self.assertEqual(lags, {"app": 12})
-        self.assertEqual(re.findall(r"--operation Describe (.*)", errors), ["--group 'hidden'"])
+        for name in "hidden", "team:app", "team/app@east":
+            lags, errors = self.list_source(EXIT_RUNTIME, "--group", f"app,{name}")
+            self.assertEqual(lags, {"app": 12})
+            self.assertEqual(re.findall(r"--operation Describe (.*)", errors), [f"--group '{name}'"])
         for flags in ("--group", "hid.*"), ("--topic", "orders"):  # only a plain name can be asked for
             self.assertRegex(self.list_source(EXIT_DONE, *flags)[1], "DESCRIBE")
 

@@ -54,7 +54,7 @@ std::vector<std::string> NamesOfUnreadGroups(const TopicPatterns& groups, const 
   for (const FetchedOffsetsOfGroup& group : found.groups)
     if (group.error_code == KafkaError::kNone) read.push_back(group.group_id);
   const std::vector<std::string> misses = groups.FindMisses(read).value_or(std::vector<std::string>());
-  std::vector<std::string> names = groups.LiteralNames();
+  std::vector<std::string> names = groups.LiteralGroupNames();
   std::erase_if(names, [&misses](const std::string& name) { return std::ranges::find(misses, name) == misses.end(); });
   return names;
 }

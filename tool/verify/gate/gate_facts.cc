@@ -266,7 +266,7 @@ class GateGatherer {
     const AuditedSide::GroupChoice is_chosen = [this](const std::string& group) {
       return config_.groups.Matches(group).value_or(true);
     };
-    const std::vector<std::string> literal = config_.groups.LiteralNames();
+    const std::vector<std::string> literal = config_.groups.LiteralGroupNames();
     std::set<std::string> named(literal.begin(), literal.end());
     if (a_->cluster() != nullptr) {
       const GroupsAtSource copied = co_await b_->ReadGroups(is_chosen, named);
