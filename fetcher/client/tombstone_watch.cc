@@ -15,7 +15,8 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kUpdateMarks{5'000}, kFirstUpdateOfMarks{1'000}, kLastUpdateOfMarksMax{3'000};
+constexpr std::chrono::milliseconds kUpdateMarks{5'000}, kFirstUpdateOfMarks{1'000};
+constexpr std::chrono::milliseconds kLastDescribeMax{2'000}, kLastWriteOfMarksMax{1'000};
 constexpr std::chrono::milliseconds kBetweenLooksMax{7'000};
 constexpr std::chrono::minutes kDescribeCleaning{5};
 constexpr std::chrono::milliseconds kAwaitMarkMax{5'000}, kLookAtMark{5}, kUpdateMarksAgain{500};
@@ -133,7 +134,9 @@ asio::awaitable<void> TombstoneWatch::Finish() {
     phase_ = Phase::kFinishing;
     LookAtCopies();
     pause_.Interrupt();
-    co_await end_pause_.For(kLastUpdateOfMarksMax);
+    co_await end_pause_.For(kLastDescribeMax);
+    source_.Close();  // a silent source must leave time for the write
+    if (phase_ == Phase::kFinishing) co_await end_pause_.For(kLastWriteOfMarksMax);
   }
   Close();
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,13 +22,16 @@ class MarksInMemory final : public KeyMarkStore {
     co_return marks_;
   }
   asio::awaitable<absl::Status> Write(KeyMarks changed) override {
+    if (is_closed_) co_return absl::CancelledError("closed");
     for (const auto& [partition, mark] : changed) marks_[partition] = mark;
     co_return absl::OkStatus();
   }
+  void Close() override { is_closed_ = true; }
 
  private:
   KeyMarks& marks_;
   const absl::Status failure_;  // of reads
+  bool is_closed_ = false;
 };
 
 class TombstoneWatchTest : public FollowerFixture {
@@ -88,11 +92,15 @@ TEST_F(TombstoneWatchTest, AnUnreadTimeIsNotCalledLongAgo) {
 }
 
 TEST_F(TombstoneWatchTest, AcceptedKeysAreStoredAlthoughTheSourceIsAway) {
-  marks_[partition_] = {.whole_at = Timestamp{1}, .is_in_doubt = true};
   accepted_ = *TopicPatterns::Parse({partition_.topic});
   StopServing();
-  RunWatch({{partition_}}, [&](TombstoneWatch& watch) { Await(watch.Finish()); });
-  EXPECT_FALSE(marks_[partition_].is_in_doubt);
+  std::optional<asio::ip::tcp::acceptor> listener;
+  for (const bool is_silent : {false, true}) {
+    if (is_silent) listener.emplace(io_, asio::ip::tcp::endpoint(asio::ip::address_v4::loopback(), port_));
+    marks_[partition_] = {.whole_at = Timestamp{1}, .is_in_doubt = true};
+    RunWatch({{partition_}}, [&](TombstoneWatch& watch) { Await(watch.Finish()); });
+    EXPECT_FALSE(marks_[partition_].is_in_doubt) << (is_silent ? "no response" : "connection refused");
+  }
 }
 
 TEST_F(TombstoneWatchTest, ANewCopyThatMovesAtOnceGetsNoMark) {
