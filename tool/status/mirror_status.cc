@@ -109,11 +109,6 @@ RunStatus MirrorStatus::Status() {
         shown.reason = std::string(join_failure.message());
         shown.reason_code = join_failure.code();
         shown.severity = NoticeSeverity::kError;
-        ++status.counts.failed;
-        if (mirror->cluster_trouble().ok()) {  // otherwise the totals have counted it
-          ++status.counts.partitions;
-          ++status.counts.lag_unknown;
-        }
       } else if (is_elsewhere) {
         shown.state = NameOf(MirrorState::kFindingPosition);
         shown.reason = "the target's group coordinator has not said yet which mirror copies this partition";
