@@ -125,6 +125,8 @@ Patterns are left out, because they may be meant for topics that do not exist ye
 {{- define "slipstream.namedTopics" -}}
 {{- $all := mergeOverwrite (include "slipstream.config" . | fromJson) (include "slipstream.backupArgs" . | fromJson) }}
 {{- $excluded := printf "^(%s)$" (regexReplaceAll "\\s*,\\s*" (get $all "topics.exclude" | toString | trim) "|") }}
+{{- /* A pattern that Helm cannot read, such as a lookahead, may exclude any name. */}}
+{{- if not (regexMatch (print $excluded "|") "") }}{{ $excluded = ".*" }}{{ end }}
 {{- $internal := list "__consumer_offsets" "__transaction_state" "__share_group_state" }}
 {{- $names := list }}
 {{- /* A comma in brackets separates nothing. */}}
