@@ -119,6 +119,13 @@ set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${rec
 set(SLIPSTREAM_PRECOMPILE OFF)
 if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(SLIPSTREAM_PRECOMPILE ON)
+  # With a larger heap g++ rarely collects garbage. That saves about 7 % of its time, and takes up to 2 GiB for each job.
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+  math(EXPR ample_mib "(${cores} + 2) * 4096")  # Ninja runs up to two more jobs than cores
+  if(memory_mib GREATER ample_mib)
+    target_compile_options(slipstream_options INTERFACE --param=ggc-min-heapsize=786432)
+  endif()
 endif()
 set(precompiled <algorithm> <chrono> <filesystem> <functional> <map> <memory> <optional> <random> <set> <string> <vector>
   <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/status/statusor.h> <absl/strings/str_cat.h>
