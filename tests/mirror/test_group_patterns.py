@@ -40,9 +40,9 @@ class GroupPatternsTest(TwoLeadersTestCase):
         self.source.produce("orders", 0, range(5))
         self.source.commit("team:billing", "orders", 0, 4)
         a, b = f"kafka://{self.source.proxy.address}/.*", f"kafka://{self.target.proxy.address}/.*"
-        for words in self.mirror_args("--until", "caught-up"), ["verify", "--complete", a, b]:
+        for words, code in (self.mirror_args("--until", "caught-up"), EXIT_DONE), (["verify", "--complete", a, b], EXIT_DIVERGENCE):
             self.check(EXIT_DONE, *words, "--group", "team:billing")
             for missing in "nope", "team:nope":
                 with self.subTest(command=words[0], group=missing):
-                    run = self.check(EXIT_DIVERGENCE, *words, "--group", f"team:billing,{missing}")
-                    self.assertIn(missing, run.stdout + run.stderr)
+                    run = self.check(code, *words, "--group", f"team:billing,{missing}")
+                    self.assertRegex(run.stdout + run.stderr, f"{missing}.*nothing to copy under this name")
