@@ -195,7 +195,8 @@ asio::awaitable<absl::Status> Backup::ReportMissedGroups(const TopicPatterns& wa
   std::vector<std::string> names;
   names.reserve(groups->size());
   for (const auto& [name, offsets] : *groups) names.push_back(name);
-  for (const std::string& sentence : ExplainMissedGroups(wanted, names, "at the source"))
+  for (const std::string& sentence :
+       ExplainMissedGroups(wanted, names, "at the source, or this client may not describe it"))
     notice_({.severity = NoticeSeverity::kWarning, .text = sentence});
   co_return absl::OkStatus();
 }

@@ -15,9 +15,15 @@
 namespace slipstream {
 namespace {
 
+// A pattern also selects its own text, because the name of a group may have operators, as "$Default" does.
+absl::StatusOr<bool> PatternSelects(const NamePattern& pattern, absl::string_view name) {
+  if (name == pattern.text()) return true;
+  return pattern.Matches(name);
+}
+
 absl::StatusOr<bool> MatchesAny(const NamePattern& pattern, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
-    SLIP_ASSIGN_OR_RETURN(const bool matches, pattern.Matches(name));
+    SLIP_ASSIGN_OR_RETURN(const bool matches, PatternSelects(pattern, name));
     if (matches) return true;
   }
   return false;
@@ -69,9 +75,9 @@ absl::StatusOr<std::set<std::string>> FindExclusions(const NamePattern& pattern,
                                                      const std::vector<NamePattern>& exclusions) {
   std::set<std::string> found;
   for (const std::string& name : names) {
-    SLIP_ASSIGN_OR_RETURN(const bool matches, pattern.Matches(name));
+    SLIP_ASSIGN_OR_RETURN(const bool matches, PatternSelects(pattern, name));
     if (!matches) continue;
-    const auto excludes = [&](const NamePattern& exclusion) { return exclusion.Matches(name).value_or(false); };
+    const auto excludes = [&](const NamePattern& exclusion) { return PatternSelects(exclusion, name).value_or(false); };
     const auto exclusion = std::ranges::find_if(exclusions, excludes);
     if (exclusion == exclusions.end()) return std::set<std::string>();
     found.insert(exclusion->text());
@@ -102,7 +108,7 @@ absl::StatusOr<TopicPatterns> TopicPatterns::Parse(const std::vector<std::string
 
 absl::StatusOr<bool> TopicPatterns::Matches(absl::string_view topic) const {
   for (const NamePattern& pattern : patterns_) {
-    SLIP_ASSIGN_OR_RETURN(const bool matches, pattern.Matches(topic));
+    SLIP_ASSIGN_OR_RETURN(const bool matches, PatternSelects(pattern, topic));
     if (matches) return true;
   }
   return false;
@@ -176,10 +182,13 @@ std::vector<std::string> TopicPatterns::LiteralNames() const {
   return names;
 }
 
-std::vector<std::string> TopicPatterns::LiteralGroupNames() const {
-  std::vector<std::string> names = Texts();
-  std::erase_if(names,
-                [](const std::string& name) { return name.find_first_of("\\^$|?*+()[]{}") != std::string::npos; });
+std::vector<std::string> TopicPatterns::LiteralGroupNames(const std::vector<std::string>& found) const {
+  std::vector<std::string> names;
+  for (const NamePattern& pattern : patterns_) {
+    std::optional<std::string> name = FindSpelledName(pattern.text());
+    if (name && PatternSelects(pattern, *name).value_or(false) && !MatchesAny(pattern, found).value_or(true))
+      names.push_back(*std::move(name));
+  }
   return names;
 }
 

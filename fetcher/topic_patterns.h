@@ -44,8 +44,8 @@ class TopicPatterns {
   std::vector<std::string> Texts() const;
   // Returns the patterns that are a topic's name as they stand, such as "db.orders".
   std::vector<std::string> LiteralNames() const;
-  // Returns the patterns without an operator other than the dot. A group's name can be any text, such as "team:app".
-  std::vector<std::string> LiteralGroupNames() const;
+  // Returns the names that patterns such as "team:app" or "a\+b" spell out, unless the pattern matches one of `found`.
+  std::vector<std::string> LiteralGroupNames(const std::vector<std::string>& found = {}) const;
   bool MatchesAll() const { return size() == 1 && patterns_.front().text() == ".*"; }
   size_t size() const { return patterns_.size(); }
 

@@ -3,6 +3,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <array>
@@ -124,6 +125,24 @@ std::vector<std::string> SplitPatterns(absl::string_view text) {
   std::vector<std::string> parts = SplitAt(text, ",");
   for (std::string& part : parts) absl::StripAsciiWhitespace(&part);
   return parts;
+}
+
+std::optional<std::string> FindSpelledName(absl::string_view text) {
+  std::vector<Token> tokens = Tokenize(absl::StripPrefix(text, "^"));
+  if (!tokens.empty() && tokens.back().text == "$") tokens.pop_back();
+  std::string name;
+  for (const Token& token : tokens) {
+    absl::string_view part = token.text;
+    const bool is_escaped = part.size() == 2 && part[0] == '\\' && !absl::ascii_isalnum(part[1]);
+    if (absl::ConsumePrefix(&part, "\\Q"))
+      absl::StrAppend(&name, absl::StripSuffix(part, "\\E"));
+    else if (is_escaped || !absl::StrContains("\\^|?*+()[]{}", part[0]))
+      name += part.back();
+    else
+      return std::nullopt;
+  }
+  if (name.empty()) return std::nullopt;
+  return name;
 }
 
 std::string FromFileNamePattern(absl::string_view text) {

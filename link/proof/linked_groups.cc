@@ -1,7 +1,5 @@
 #include "link/proof/linked_groups.h"
 
-#include <absl/algorithm/container.h>
-
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -107,9 +105,8 @@ void LinkedGroups::AddMissingNames() {
   std::vector<std::string> known(found_.begin(), found_.end());
   // The offsets of a group that has moved to the target expire at the source.
   for (const auto& [name, group] : link_.groups().groups()) known.push_back(name);
-  const std::vector<std::string> misses = patterns.FindMisses(known).value_or(std::vector<std::string>());
-  for (const std::string& name : patterns.LiteralGroupNames()) {
-    if (!absl::c_linear_search(misses, name) || !link_.groups().IsWanted({.group_id = name}).value_or(true)) continue;
+  for (const std::string& name : patterns.LiteralGroupNames(known)) {
+    if (!link_.groups().IsWanted({.group_id = name}).value_or(true)) continue;
     GroupFacts& group = facts_.groups.emplace_back();
     group.name = group.copy_name = name;
     group.offsets = absl::NotFoundError("the source has no such group");

@@ -25,6 +25,20 @@ TEST(TopicPatterns, AreAlternatives) {
   for (const char* topic : {"a-1", "ccc", "a, b", ""}) EXPECT_FALSE(*patterns->Matches(topic)) << topic;
 }
 
+TEST(TopicPatterns, EachSpellingOfAGroupIsItsName) {
+  const std::pair<const char*, std::string> cases[] = {
+      {"team:app", "team:app"},     {"^app$", "app"},      {R"(x\.y)", "x.y"}, {"$Default", "$Default"},
+      {R"(\$Default)", "$Default"}, {R"(\Qa+b\E)", "a+b"}, {R"(a\$)", "a$"}};
+  for (const auto& [text, name] : cases) {
+    const TopicPatterns patterns = *TopicPatterns::Parse({text});
+    EXPECT_TRUE(*patterns.Matches(name)) << text;
+    EXPECT_THAT(patterns.LiteralGroupNames(), ElementsAre(name));
+    EXPECT_THAT(patterns.LiteralGroupNames({name}), IsEmpty());
+  }
+  for (const char* text : {"a.*", "a|b", "[ab]", R"(a\d)", "(?i)a", "a{2}", "^$"})
+    EXPECT_THAT(TopicPatterns::Parse({text})->LiteralGroupNames(), IsEmpty()) << text;
+}
+
 TEST(TopicPatterns, AMissSaysWhatWasMeant) {
   const TopicNames topics{{"orders-eu", "orders-us", "payments"}, {"__consumer_offsets"}};
   const std::pair<const char*, const char*> cases[] = {

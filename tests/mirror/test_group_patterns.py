@@ -38,11 +38,12 @@ class GroupPatternsTest(TwoLeadersTestCase):
 
     def test_a_name_that_no_topic_could_have_is_a_plain_name_too(self):
         self.source.produce("orders", 0, range(5))
-        self.source.commit("team:billing", "orders", 0, 4)
+        self.source.commit("$Default", "orders", 0, 4)
         a, b = f"kafka://{self.source.proxy.address}/.*", f"kafka://{self.target.proxy.address}/.*"
         for words, code in (self.mirror_args("--until", "caught-up"), EXIT_DONE), (["verify", "--complete", a, b], EXIT_DIVERGENCE):
-            self.check(EXIT_DONE, *words, "--group", "team:billing")
+            self.check(EXIT_DONE, *words, "--group", "$Default")
             for missing in "nope", "team:nope":
                 with self.subTest(command=words[0], group=missing):
-                    run = self.check(code, *words, "--group", f"team:billing,{missing}")
+                    run = self.check(code, *words, "--group", f"$Default,{missing}")
                     self.assertRegex(run.stdout + run.stderr, f"{missing}.*nothing to copy under this name")
+        self.assertEqual([offset for offset, _ in self.target.committed("$Default").values()], [4])

@@ -53,10 +53,7 @@ std::vector<std::string> NamesOfUnreadGroups(const TopicPatterns& groups, const 
   std::vector<std::string> read;
   for (const FetchedOffsetsOfGroup& group : found.groups)
     if (group.error_code == KafkaError::kNone) read.push_back(group.group_id);
-  const std::vector<std::string> misses = groups.FindMisses(read).value_or(std::vector<std::string>());
-  std::vector<std::string> names = groups.LiteralGroupNames();
-  std::erase_if(names, [&misses](const std::string& name) { return std::ranges::find(misses, name) == misses.end(); });
-  return names;
+  return groups.LiteralGroupNames(read);
 }
 
 asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientConfig& client, Admin& admin,
