@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "mirror/proof/group_places.h"
 #include "mirror/topics/topic_sync.h"
 #include "session/admin/ask_at_once.h"
 
@@ -31,6 +32,7 @@ PurgeFollower::PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const
       has_other_readers_(std::move(has_other_readers)),
       notice_(notice),
       source_(tasks_, config.source.client, clusters.source(), "source"),
+      source_admin_(tasks_, config.source.client, clusters.source(), "source"),
       target_(tasks_, config.target.client, clusters.target(), "target"),
       pause_(tasks_),
       failure_(notice, "the copies keep records that the source has deleted") {}
@@ -84,7 +86,8 @@ PurgeFollower::Starts PurgeFollower::Plan(const PartitionReader::Offsets& source
 void PurgeFollower::SpareOtherReaders(Starts& starts, Holds& holds) const {
   std::erase_if(starts, [&](const auto& each) {
     if (!has_other_readers_(each.first.topic)) return false;
-    holds["another mirror shares it, and copies other groups; give both the same groups"].insert(each.first.topic);
+    holds["another mirror shares it, and may copy other groups; give both the same group patterns"].insert(
+        each.first.topic);
     return true;
   });
 }
@@ -110,6 +113,19 @@ asio::awaitable<void> PurgeFollower::AwaitGroupPass() {
   while (!tasks_.cancelled() && groups_.passes_done() <= begun) co_await pause.For(kLookAtGroupPasses);
 }
 
+Admin::Result<std::vector<std::string>> PurgeFollower::FindHiddenGroups(std::set<std::string> topics) {
+  MirroredTopics copies;
+  for (const std::string& topic : topics) copies.emplace(topic, config_.names.Of(topic));
+  GroupsAtSource found;
+  for (const std::string& group : groups_.found_at_source()) found.offsets[group].emplace();
+  co_await AddUnlistedGroups(tasks_.io(), source_admin_, target_, config_, copies, found);
+  SLIP_CO_RETURN_IF_ERROR(found.incomplete);
+  std::vector<std::string> hidden;
+  for (const auto& [group, offsets] : found.offsets)
+    if (absl::IsPermissionDenied(offsets.status())) hidden.push_back(group);
+  co_return hidden;
+}
+
 asio::awaitable<absl::Status> PurgeFollower::SpareGroups(Starts& starts, Holds& holds) {
   co_await AwaitGroupPass();
   if (!groups_.has_found_all()) co_return absl::FailedPreconditionError("a cluster does not show all its groups");
@@ -119,6 +135,9 @@ asio::awaitable<absl::Status> PurgeFollower::SpareGroups(Starts& starts, Holds& 
     holds[absl::StrCat("group ", group, why)].insert(topic);
     held.insert(topic);
   };
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHiddenGroups(topics));
+  for (const std::string& group : hidden)
+    for (const std::string& topic : topics) hold(topic, group, " needs the permission DESCRIBE at the source");
   for (const auto& [topic, moved] : groups_.MovedGroups(topics))
     for (const std::string& group : moved) hold(topic, group, " has moved to the target");
   for (const auto& [name, group] : groups_.groups()) {

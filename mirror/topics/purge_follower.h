@@ -40,6 +40,8 @@ class PurgeFollower {
   asio::awaitable<absl::Status> SpareOriginals(Starts& starts, Holds& holds);
   asio::awaitable<absl::Status> SpareGroups(Starts& starts, Holds& holds);
   asio::awaitable<void> AwaitGroupPass();
+  // Returns the groups that the source forbids, of those that are named or have copied offsets in these topics.
+  Admin::Result<std::vector<std::string>> FindHiddenGroups(std::set<std::string> topics);
   void Report(const Holds& holds);
   asio::awaitable<absl::Status> Delete(Starts planned, PartitionReader::Offsets source_starts);
 
@@ -52,7 +54,7 @@ class PurgeFollower {
   const HasOtherReaders has_other_readers_;
   const MirrorNotices& notice_;
   PartitionReader source_;
-  Admin target_;
+  Admin source_admin_, target_;
   InterruptibleSleep pause_;
   FailureNotice failure_;
   Holds reported_;

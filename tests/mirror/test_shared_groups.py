@@ -154,6 +154,16 @@ class SharedGroupsTest(TwoLeadersTestCase):
         self.assertEqual(other.terminate(), EXIT_DONE, other)
         wait_until(lambda: self.target.offset("orders", 0, EARLIEST) == 3, lambda: str(deleting), step=0.3)
 
+    def test_a_group_that_the_source_hides_holds_deletes(self):
+        self.source.proxy.refused = DESCRIBE_GROUPS
+        run = self.start_member(*self.flags("--group", "app,hidden", "--follow-deletes", "parcels"))
+        self.wait_for_offsets("app")
+        self.source.delete_records("parcels", 0, 3)
+        run.wait_for_output("parcels: the target keeps records that the source has deleted: group hidden needs .*DESCRIBE")
+        self.assertEqual(self.target.offset("parcels", 0, EARLIEST), 0)
+        self.source.proxy.refused = None
+        wait_until(lambda: self.target.offset("parcels", 0, EARLIEST) == 3, lambda: str(run), step=0.3)
+
     def test_a_forbidden_group_is_a_missing_permission(self):
         self.target.proxy.refused = JOIN_GROUP
         run = self.start_member(*self.flags())
