@@ -1,38 +1,17 @@
-"""Mirrors of one group that select different consumer groups, or may not join; and what `doctor --list` shows of them."""
+"""Mirrors of one group that select different consumer groups, or may not join."""
 
 import json
 import re
 import signal
 import urllib.request
 
-from two_leaders import TwoLeadersTestCase
+from refused_groups import DESCRIBE_GROUPS, JOIN_GROUP, RefusedGroupsTestCase
 
 # isort: split
 from client import EARLIEST
-from kafka_wire import int16
-from messages import LOG_DIRS, METADATA, OFFSET_FETCH
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from proxy import Proxy
 
-JOIN_GROUP, DESCRIBE_GROUPS = 11, 15
-GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED = 30, 31
 SKIPPED = "another mirror shares topic parcels.*give both the same groups, or exclude the topic from one"
-
-
-class RefusingProxy(Proxy):
-    refused = None  # an API key
-
-    def _respond(self, frame, broker):
-        response = super()._respond(frame, broker)
-        if int.from_bytes(frame[:2], "big") != self.refused:
-            return response
-        version = int.from_bytes(frame[2:4], "big")
-        if self.refused == LOG_DIRS:  # the error follows the header and the throttle time; then no log dirs, and no tags
-            return response[:9] + (int16(CLUSTER_AUTHORIZATION_FAILED) if version >= 3 else b"") + b"\x01\x00"
-        error_at = 9 if version >= 6 else 8
-        if self.refused == DESCRIBE_GROUPS:  # the error of the first group, after the length of their list
-            error_at = 10 if version >= 5 else 12
-        return response[:error_at] + int16(GROUP_AUTHORIZATION_FAILED) + response[error_at + 2:]
 
 
 def status_of(run):
@@ -40,17 +19,7 @@ def status_of(run):
         return json.load(response)
 
 
-class SharedGroupsTest(TwoLeadersTestCase):
-    proxy_type = RefusingProxy
-
-    def setUp(self):
-        super().setUp()
-        self.source.create("parcels", 2)
-        for partition in range(2):
-            self.source.produce("parcels", partition, range(10))
-            for group in "app", "app2":
-                self.source.commit(group, "parcels", partition, 4)
-
+class SharedGroupsTest(RefusedGroupsTestCase):
     def write_file(self, name, groups, topics="parcels"):
         path = self.work / self._testMethodName / name
         path.write_text("\n".join([
@@ -176,65 +145,3 @@ class SharedGroupsTest(TwoLeadersTestCase):
         self.target.proxy.refused = None
         self.wait_for_groups(run, 2)
         self.assertEqual(status_of(run)["failed"], 0)
-
-    def list_source(self, code, *flags):
-        """Returns the lags by group, and stderr."""
-        run = self.check(code, "doctor", "--list", "--bootstrap-server", self.source.proxy.address, "--format", "json", *flags)
-        return {line["group"]: line["lag"] for line in map(json.loads, run.stdout.splitlines()) if line["type"] == "group"}, run.stderr
-
-    def test_the_list_fails_for_a_named_group_that_is_forbidden(self):
-        self.list_source(EXIT_DONE, "--group", "app,hidden")
-        self.source.proxy.refused = DESCRIBE_GROUPS
-        for name in "hidden", "team:app", "team/app@east":
-            lags, errors = self.list_source(EXIT_RUNTIME, "--group", f"app,{name}")
-            self.assertEqual(lags, {"app": 12})
-            self.assertEqual(re.findall(r"--operation Describe (.*)", errors), [f"--group '{name}'"])
-        for flags in ("--group", "hid.*"), ("--topic", "orders"):  # only a plain name can be asked for
-            self.assertRegex(self.list_source(EXIT_DONE, *flags)[1], "DESCRIBE")
-
-    def test_the_list_names_a_group_whose_offsets_are_refused(self):
-        def refuse(call):
-            response = call.forward()
-            refusal = {"error": GROUP_AUTHORIZATION_FAILED, "topics": []}
-            return response | {"groups": [group | refusal if group["name"] == "app2" else group for group in response["groups"]]}
-
-        self.source.proxy.rules = {OFFSET_FETCH: refuse}
-        lags, errors = self.list_source(EXIT_DONE)
-        self.assertEqual(lags, {"app": 12})
-        self.assertRegex(errors, "app2.*GROUP_AUTHORIZATION_FAILED")
-
-    def test_the_list_has_no_lag_for_a_group_after_the_end(self):
-        self.source.commit("app", "parcels", 1, 10)
-        self.source.commit("app2", "parcels", 1, 11)
-        lags, errors = self.list_source(EXIT_DONE)
-        self.assertEqual(lags, {"app": 6, "app2": None})
-        self.assertEqual(re.findall(r"(app2?)\b.*(parcels-\d)", errors), [("app2", "parcels-1")])
-
-    def test_the_list_names_each_partition_without_a_leader(self):
-        def lose_leaders(call):
-            response = call.forward()
-            for topic in response["topics"]:
-                if topic["name"] in ("orders", "parcels"):
-                    topic["partitions"] = [partition | {"leader": -1} for partition in topic["partitions"]]
-            return response
-
-        self.source.proxy.rules = {METADATA: lose_leaders}
-        self.assertEqual(re.findall(r"\b[a-z]+-\d\b", self.list_source(EXIT_RUNTIME)[1]), ["orders-0", "parcels-0", "parcels-1"])
-
-    def test_an_empty_cluster_without_acls_gets_no_advice_on_them(self):
-        for cluster, is_advised in (self.target, False), (self.source, True):
-            run = self.check(EXIT_DONE, "doctor", "--list", "--bootstrap-server", cluster.proxy.address, "--topic", "other.*")
-            self.assertIn("'other.*'", run.stderr)
-            self.assertEqual("kafka-acls" in run.stderr, is_advised, str(run))
-
-    def test_the_list_explains_missing_sizes_and_has_no_lag_for_notes(self):
-        self.source.commit("slipstream-mirror-origins", "parcels", 0, 0)
-        command = "doctor", "--list", "--bootstrap-server", self.source.proxy.address
-        run = self.check(EXIT_DONE, *command)
-        lags = re.findall(r"(?m)^group +\d+ +(\S+) +(\S+)$", run.stdout)
-        self.assertEqual(lags, [("12", "app"), ("12", "app2"), ("-", "slipstream-mirror-origins")])
-        self.assertEqual(run.complaints, [])
-        self.assertIsNone(json.loads(self.check(EXIT_DONE, *command, "--format", "json").stdout.splitlines()[-1])["lag"])
-        self.source.proxy.refused = LOG_DIRS
-        [line] = self.check(EXIT_DONE, *command).complaints
-        self.assertRegex(line, "sizes are missing: .*DescribeLogDirs needs the permission DESCRIBE on the cluster")

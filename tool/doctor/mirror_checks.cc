@@ -19,7 +19,6 @@
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
-#include "session/admin/ask_at_once.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/expected_rate.h"
 
@@ -122,6 +121,7 @@ class MirrorCheckup {
     std::vector<std::string> groups = {kOriginsGroup};
     if (!source_id.empty()) groups.push_back(CheckpointsGroup(source_id, target_.metadata().cluster_id));
     CheckGroups(target_, groups, /*describe=*/false);
+    if (!config_.group_id.empty()) RequireGroups(target_, "groups", {config_.group_id}, "join", /*describe=*/false);
   }
 
   void ReadSourceSettings() {
@@ -188,41 +188,50 @@ class MirrorCheckup {
   }
 
   void CheckGroupPatterns(const std::vector<ListedGroup>& groups) {
-    // A file may have patterns for the groups of another flow.
-    if (config_.groups.MatchesAll() || !config_.mirror_maker.source.empty()) return;
     std::vector<std::string> ids;
     for (const ListedGroup& group : groups)
       if (MayBeCopied(group)) ids.push_back(group.group_id);
+    std::vector<std::string> unlisted = config_.groups.LiteralGroupNames(ids);
+    std::erase_if(unlisted,
+                  [this](const std::string& id) { return !IsCopiedGroup({.group_id = id}, config_).value_or(false); });
+    const std::vector<std::string> hidden =
+        RequireGroups(source_, "consumer groups", unlisted, "describe", /*describe=*/true);
+    ids.insert(ids.end(), hidden.begin(), hidden.end());
+    // A file may have patterns for the groups of another flow.
+    if (config_.groups.MatchesAll() || !config_.mirror_maker.source.empty()) return;
     for (const std::string& sentence : ExplainMissedGroups(config_.groups, ids, "at the source"))
       source_.Warn("consumer groups", sentence);
   }
 
   // Returns the groups whose offsets the target would refuse, sorted.
   std::vector<std::string> CheckCopiedGroups(const std::vector<ListedGroup>& groups) {
-    std::vector<std::string> copied, refused;
+    std::vector<std::string> copied;
     for (const ListedGroup& group : groups)
       if (config_.commit_group_offsets && IsCopiedGroup(group, config_).value_or(false))
         copied.push_back(group.group_id);
-    if (copied.empty()) return refused;
-    const absl::Status asked = target_.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
-      const auto ask = [&](const std::string& group) -> asio::awaitable<absl::Status> {
-        std::vector<std::string> one(1, group);
-        SLIP_CO_ASSIGN_OR_RETURN(const auto forbidden,
-                                 co_await admin.FindForbiddenGroups(std::move(one), /*describe=*/false));
-        refused.insert(refused.end(), forbidden.begin(), forbidden.end());
-        co_return absl::OkStatus();
-      };
-      co_return co_await AskAtOnce(target_.io(), copied, ask);
+    return RequireGroups(target_, "consumer groups", copied, "commit the offsets of", /*describe=*/false);
+  }
+
+  // Fails `check` for the groups that this client may not read, or describe. Returns them, sorted.
+  static std::vector<std::string> RequireGroups(ClusterCheckup& cluster, const char* check,
+                                                const std::vector<std::string>& groups, const char* action,
+                                                bool describe) {
+    std::vector<std::string> refused;
+    if (groups.empty()) return refused;
+    const absl::Status asked = cluster.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
+      SLIP_CO_ASSIGN_OR_RETURN(refused, co_await admin.FindForbiddenGroups(groups, describe));
+      co_return absl::OkStatus();
     });
-    if (!asked.ok()) ReportSilence(target_, "consumer groups", asked);
+    if (!asked.ok()) ReportSilence(cluster, check, asked);
     std::ranges::sort(refused);
     if (!refused.empty())
-      target_.Report({.check = "consumer groups",
-                      .health = Health::kFailed,
-                      .text = absl::StrCat("this client may not commit the offsets of ", ListTopics(refused), ": ",
-                                           HowToAllow(target_.address(), target_.security(), {"Read"},
-                                                      {.names = refused, .flag = "--group"})),
-                      .groups = refused});
+      cluster.Report(
+          {.check = check,
+           .health = Health::kFailed,
+           .text = absl::StrCat("this client may not ", action, " ", ListTopics(refused), ": ",
+                                HowToAllow(cluster.address(), cluster.security(), {describe ? "Describe" : "Read"},
+                                           {.names = refused, .flag = "--group"})),
+           .groups = refused});
     return refused;
   }
 
