@@ -14,6 +14,7 @@ class DoctorGroupsTest(RefusedGroupsTestCase):
     def test_the_plan_names_each_group_that_the_mirror_needs(self):
         flags = "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", "parcels"
         for cluster, request, flag, words in ((self.source, DESCRIBE_GROUPS, "--group=hidden", "may not describe hidden"),
+                                              (self.source, DESCRIBE_GROUPS, "--group=ap+", "may not describe app"),
                                               (self.target, HEARTBEAT, "--group=app", "may not commit the offsets of app"),
                                               (self.target, HEARTBEAT, "--group-id=copiers", "may not join copiers")):
             self.check(EXIT_DONE, "doctor", *flags, flag)

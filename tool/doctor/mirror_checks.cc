@@ -191,11 +191,13 @@ class MirrorCheckup {
     std::vector<std::string> ids;
     for (const ListedGroup& group : groups)
       if (MayBeCopied(group)) ids.push_back(group.group_id);
-    std::vector<std::string> unlisted = config_.groups.LiteralGroupNames(ids);
-    std::erase_if(unlisted,
+    std::vector<std::string> selected = config_.groups.LiteralGroupNames(ids);
+    // With DESCRIBE on the cluster, a broker lists forbidden groups too.
+    selected.insert(selected.end(), ids.begin(), ids.end());
+    std::erase_if(selected,
                   [this](const std::string& id) { return !IsCopiedGroup({.group_id = id}, config_).value_or(false); });
     const std::vector<std::string> hidden =
-        RequireGroups(source_, "consumer groups", unlisted, "describe", /*describe=*/true);
+        RequireGroups(source_, "consumer groups", selected, "describe", /*describe=*/true);
     ids.insert(ids.end(), hidden.begin(), hidden.end());
     // A file may have patterns for the groups of another flow.
     if (config_.groups.MatchesAll() || !config_.mirror_maker.source.empty()) return;
