@@ -130,6 +130,7 @@ std::vector<std::string> SplitPatterns(absl::string_view text) {
 std::optional<std::string> FindSpelledName(absl::string_view text) {
   std::vector<Token> tokens = Tokenize(absl::StripPrefix(text, "^"));
   if (!tokens.empty() && tokens.back().text == "$") tokens.pop_back();
+  if (!tokens.empty() && tokens.back().text == ".") return std::nullopt;  // "app-." means app-1 and app-2
   std::string name;
   for (const Token& token : tokens) {
     absl::string_view part = token.text;

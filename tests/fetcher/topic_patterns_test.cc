@@ -35,7 +35,7 @@ TEST(TopicPatterns, EachSpellingOfAGroupIsItsName) {
     EXPECT_THAT(patterns.LiteralGroupNames(), ElementsAre(name));
     EXPECT_THAT(patterns.LiteralGroupNames({name}), IsEmpty());
   }
-  for (const char* text : {"a.*", "a|b", "[ab]", R"(a\d)", "(?i)a", "a{2}", "^$"})
+  for (const char* text : {"a.*", "a|b", "[ab]", R"(a\d)", "(?i)a", "a{2}", "^$", "app-.", "^app-.$"})
     EXPECT_THAT(TopicPatterns::Parse({text})->LiteralGroupNames(), IsEmpty()) << text;
 }
 
