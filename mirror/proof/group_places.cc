@@ -43,7 +43,7 @@ bool MayBeCarried(const FetchedOffsetsOfGroup& group, const std::set<std::string
 
 // Returns the selected groups of the target that a mirror may have carried there, and that `found` lacks.
 asio::awaitable<std::set<std::string>> FindOnlyAtTarget(Admin& target, const MirrorConfig& config,
-                                                        const MirroredTopics& topics, const GroupsAtSource& found) {
+                                                        const MirroredTopics& topics, GroupsAtSource& found) {
   std::set<std::string> ids, copies;
   // With the default of a file, the source's permissions choose the groups.
   if (config.groups.MatchesAll() && !config.mirror_maker.source.empty()) co_return ids;
@@ -53,6 +53,7 @@ asio::awaitable<std::set<std::string>> FindOnlyAtTarget(Admin& target, const Mir
     return IsCopiedGroup(group, config);
   };
   const GroupsWithOffsets there = co_await target.ReadGroups(is_missing, ids);
+  if (!absl::IsUnimplemented(there.incomplete)) found.target_failure = there.incomplete;
   for (const FetchedOffsetsOfGroup& group : there.groups)
     if (MayBeCarried(group, copies)) ids.insert(group.group_id);
   co_return ids;

@@ -17,7 +17,8 @@ namespace slipstream {
 struct GroupsAtSource {
   // kNotFound: the user has named the group, and the source has no offsets of it.
   std::map<std::string, absl::StatusOr<std::map<TopicPartition, Offset>>> offsets;
-  absl::Status incomplete;  // why groups may be missing
+  absl::Status incomplete;      // why groups may be missing
+  absl::Status target_failure;  // why hidden groups that only the target shows may be missing
 
   absl::Status FindRetriableError() const;  // OK: another try would have the same errors
 };

@@ -120,6 +120,7 @@ Admin::Result<std::vector<std::string>> PurgeFollower::FindHiddenGroups(std::set
   for (const std::string& group : groups_.found_at_source()) found.offsets[group].emplace();
   co_await AddUnlistedGroups(tasks_.io(), source_admin_, target_, config_, copies, found);
   SLIP_CO_RETURN_IF_ERROR(found.incomplete);
+  SLIP_CO_RETURN_IF_ERROR(found.target_failure);
   std::vector<std::string> hidden;
   for (const auto& [group, offsets] : found.offsets)
     if (absl::IsPermissionDenied(offsets.status())) hidden.push_back(group);
@@ -127,15 +128,18 @@ Admin::Result<std::vector<std::string>> PurgeFollower::FindHiddenGroups(std::set
 }
 
 asio::awaitable<absl::Status> PurgeFollower::SpareGroups(Starts& starts, Holds& holds) {
-  co_await AwaitGroupPass();
-  if (!groups_.has_found_all()) co_return absl::FailedPreconditionError("a cluster does not show all its groups");
   std::set<std::string> topics, held;
   for (const auto& [name, start] : starts) topics.insert(name.topic);
+  // Asks before and after the pass, because a permission may change during it.
+  SLIP_CO_ASSIGN_OR_RETURN(std::vector<std::string> hidden, co_await FindHiddenGroups(topics));
+  co_await AwaitGroupPass();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> later, co_await FindHiddenGroups(topics));
+  hidden.insert(hidden.end(), later.begin(), later.end());
+  if (!groups_.has_found_all()) co_return absl::FailedPreconditionError("a cluster does not show all its groups");
   const auto hold = [&](const std::string& topic, const std::string& group, const char* why) {
     holds[absl::StrCat("group ", group, why)].insert(topic);
     held.insert(topic);
   };
-  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHiddenGroups(topics));
   for (const std::string& group : hidden)
     for (const std::string& topic : topics) hold(topic, group, " needs the permission DESCRIBE at the source");
   for (const auto& [topic, moved] : groups_.MovedGroups(topics))
