@@ -37,7 +37,8 @@ std::vector<MemberSelection> ListWithOtherGroups(size_t own, const std::vector<M
     MemberSelection other = selections[i];
     if (other.groups.empty() || other.groups == selections[own].groups) continue;
     if (std::ranges::none_of(claims[i].wanted, [&](ShareKey key) { return wanted.contains(key); })) continue;
-    other.gets_common = std::ranges::any_of(shares[i], [&](const auto& entry) { return wanted.contains(entry.first); });
+    other.has_common_partition =
+        std::ranges::any_of(shares[i], [&](const auto& entry) { return wanted.contains(entry.first); });
     if (std::ranges::find(found, other) == found.end()) found.push_back(std::move(other));
   }
   return found;

@@ -83,7 +83,7 @@ class PartitionRoster : private Membership::Events {
   mutable std::map<std::string, absl::StatusOr<MirrorConfig>> others_selections_;
   struct OtherMember {
     MirrorConfig selection;
-    bool gets_common;
+    bool has_common_partition;
   };
   std::vector<OtherMember> with_other_groups_;  // ShareGrant::with_other_groups, parsed
   PartitionLoads loads_;

@@ -59,12 +59,12 @@ void PartitionRoster::OnOtherGroups(const std::vector<MemberSelection>& members)
   with_other_groups_.clear();
   for (const MemberSelection& member : members)
     if (absl::StatusOr<MirrorConfig> other = ParseMemberSelection(member); other.ok())
-      with_other_groups_.push_back({*std::move(other), member.gets_common});
+      with_other_groups_.push_back({*std::move(other), member.has_common_partition});
 }
 
 std::optional<std::string> PartitionRoster::FindSkippedTopic(const FetchedOffsetsOfGroup& group) const {
-  for (const auto& [other, gets_common] : with_other_groups_) {
-    if (!gets_common) continue;
+  for (const auto& [other, has_common_partition] : with_other_groups_) {
+    if (!has_common_partition) continue;
     const bool writes = config_.commit_group_offsets ? other.commit_group_offsets : other.mirror_maker.checkpoints;
     if (writes && IsCopiedGroup({.group_id = group.group_id}, other).value_or(false)) continue;
     for (const FetchedOffsetsOfTopic& topic : group.topics) {

@@ -37,7 +37,8 @@ class GroupSync {
   // Begins a pass when the running one is done, not at the next interval. It first looks at what the target has.
   void BeginPassSoon();
   const MirroredGroups& groups() const { return groups_; }
-  const std::set<std::string>& found_at_source() const { return source_.expected(); }  // if has_found_all()
+  // Is complete only if has_found_all().
+  const std::set<std::string>& found_at_source() const { return source_.expected(); }
   // A pass looks at every group once. It counts as done unless a leader or coordinator was unavailable.
   uint64_t passes_begun() const { return passes_begun_; }
   uint64_t passes_done() const { return passes_done_; }

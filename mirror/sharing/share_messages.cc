@@ -120,7 +120,8 @@ std::vector<int8_t> EncodeGrant(const ShareGrant& grant) {
     AppendShareText(member.topics, bytes);
     AppendShareText(member.groups, bytes);
   }
-  for (const MemberSelection& member : grant.with_other_groups) AppendShareNumber(member.gets_common ? 1U : 0U, bytes);
+  for (const MemberSelection& member : grant.with_other_groups)
+    AppendShareNumber(member.has_common_partition ? 1U : 0U, bytes);
   return bytes;
 }
 
@@ -138,8 +139,8 @@ absl::StatusOr<ShareGrant> DecodeGrant(const std::vector<int8_t>& bytes) {
   }
   if (rest.empty()) return grant;
   for (MemberSelection& member : grant.with_other_groups) {
-    SLIP_ASSIGN_OR_RETURN(const uint64_t gets_common, TakeShareNumber(rest));
-    member.gets_common = gets_common != 0;
+    SLIP_ASSIGN_OR_RETURN(const uint64_t has_common_partition, TakeShareNumber(rest));
+    member.has_common_partition = has_common_partition != 0;
   }
   return grant;
 }

@@ -25,7 +25,7 @@ struct ShareClaim {
 // What another member has claimed to select.
 struct MemberSelection {
   std::string topics, groups;
-  bool gets_common = true;  // its share has a partition that both members select
+  bool has_common_partition = true;  // its share has a partition that both members select
   bool operator==(const MemberSelection&) const = default;
 };
 
