@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -94,9 +93,11 @@ TEST_F(TombstoneWatchTest, AnUnreadTimeIsNotCalledLongAgo) {
 TEST_F(TombstoneWatchTest, AcceptedKeysAreStoredAlthoughTheSourceIsAway) {
   accepted_ = *TopicPatterns::Parse({partition_.topic});
   StopServing();
-  std::optional<asio::ip::tcp::acceptor> listener;
+  asio::ip::tcp::acceptor listener(io_, asio::ip::tcp::v4());
+  listener.set_option(asio::socket_base::reuse_address(true));
+  listener.bind({asio::ip::address_v4::loopback(), port_});
   for (const bool is_silent : {false, true}) {
-    if (is_silent) listener.emplace(io_, asio::ip::tcp::endpoint(asio::ip::address_v4::loopback(), port_));
+    if (is_silent) listener.listen();
     marks_[partition_] = {.whole_at = Timestamp{1}, .is_in_doubt = true};
     RunWatch({{partition_}}, [&](TombstoneWatch& watch) { Await(watch.Finish()); });
     EXPECT_FALSE(marks_[partition_].is_in_doubt) << (is_silent ? "no response" : "connection refused");
