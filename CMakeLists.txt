@@ -121,6 +121,12 @@ if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL 
   set(SLIPSTREAM_PRECOMPILE ON)
   # With a larger heap g++ rarely collects garbage. That saves about 7 % of its time, and takes up to 2 GiB for each job.
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  if(EXISTS /sys/fs/cgroup/memory.max)  # the limit of a container
+    file(STRINGS /sys/fs/cgroup/memory.max memory_bytes REGEX "^[0-9]+$")
+    if(memory_bytes)
+      math(EXPR memory_mib "${memory_bytes} >> 20")
+    endif()
+  endif()
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
   math(EXPR ample_mib "(${cores} + 2) * 4096")  # Ninja runs up to two more jobs than cores
   if(memory_mib GREATER ample_mib)
