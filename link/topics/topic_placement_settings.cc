@@ -15,8 +15,9 @@ namespace slipstream {
 namespace {
 
 // Settings that a take-over replaces: copies have their own values, or the defaults.
-constexpr std::array<absl::string_view, 6> kReplaced = {"cleanup.policy",      "retention.ms",  "retention.bytes",
-                                                        "min.insync.replicas", "segment.bytes", kUncleanElections};
+// It is not constexpr, because with UBSan g++ cannot test the address of an inline array at compile time.
+const std::array<absl::string_view, 6> kReplaced = {"cleanup.policy",      "retention.ms",  "retention.bytes",
+                                                    "min.insync.replicas", "segment.bytes", kUncleanElections};
 
 }  // namespace
 
