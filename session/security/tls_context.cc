@@ -1,6 +1,7 @@
 #include "session/security/tls_context.h"
 
 #include <absl/strings/str_cat.h>
+#include <dlfcn.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -171,6 +172,9 @@ struct KeptContext {
 [[maybe_unused]] const int kOpenSslOutlivesExit = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
 void KeepKeysOutOfCoreFiles() {
+  // LeakSanitizer does not scan the secure heap, and would report OpenSSL's random generators. A program that embeds
+  // this library may have the sanitizer although the library is built without it.
+  if (::dlsym(RTLD_DEFAULT, "__lsan_do_leak_check") != nullptr) return;
   if (CRYPTO_secure_malloc_initialized() == 0) CRYPTO_secure_malloc_init(kSecureHeapBytes, kSecureHeapBlockMin);
 }
 
