@@ -29,6 +29,12 @@ absl::StatusOr<bool> MatchesAny(const NamePattern& pattern, const std::vector<st
   return false;
 }
 
+std::optional<std::string> FindTopicName(const NamePattern& pattern) {
+  std::string name = FindSpelledName(pattern.text()).value_or(pattern.text());
+  if (!ValidateTopicName(name).ok()) return std::nullopt;
+  return name;
+}
+
 // Of "[a, b]", "a;b" or "a b # ours": "a,b".
 std::string AsList(absl::string_view text) {
   constexpr absl::string_view kAround = "[]{}\"'/", kBetween = " \t;,";
@@ -158,10 +164,10 @@ absl::StatusOr<std::vector<std::string>> TopicPatterns::ExplainExclusions(const 
   std::vector<std::string> sentences;
   if (exclude.size() == 0) return sentences;
   for (const NamePattern& pattern : patterns_) {
-    const bool is_literal = ValidateTopicName(pattern.text()).ok();
-    const std::vector<std::string> itself{pattern.text()};
+    const std::optional<std::string> name = FindTopicName(pattern);
+    const std::vector<std::string> itself{name.value_or("")};
     SLIP_ASSIGN_OR_RETURN(const std::set<std::string> exclusions,
-                          FindExclusions(pattern, is_literal ? itself : names, exclude.patterns_));
+                          FindExclusions(pattern, name ? itself : names, exclude.patterns_));
     if (!exclusions.empty())
       sentences.push_back(absl::StrCat("every ", noun, " that matches '", pattern.text(), "' is excluded by '",
                                        absl::StrJoin(exclusions, "' or '"), "'"));
@@ -177,8 +183,9 @@ std::vector<std::string> TopicPatterns::Texts() const {
 }
 
 std::vector<std::string> TopicPatterns::LiteralNames() const {
-  std::vector<std::string> names = Texts();
-  std::erase_if(names, [](const std::string& name) { return !ValidateTopicName(name).ok(); });
+  std::vector<std::string> names;
+  for (const NamePattern& pattern : patterns_)
+    if (std::optional<std::string> name = FindTopicName(pattern)) names.push_back(*std::move(name));
   return names;
 }
 

@@ -42,7 +42,7 @@ class TopicPatterns {
                                                              const TopicPatterns& exclude,
                                                              absl::string_view noun) const;
   std::vector<std::string> Texts() const;
-  // Returns the patterns that are a topic's name as they stand, such as "db.orders".
+  // Returns the topic names that patterns such as "db.orders", "db\.orders" or "^orders$" spell out.
   std::vector<std::string> LiteralNames() const;
   // Returns the names that patterns such as "team:app" or "a\+b" spell out, unless the pattern matches one of `found`.
   std::vector<std::string> LiteralGroupNames(const std::vector<std::string>& found = {}) const;

@@ -1,6 +1,5 @@
 #include "link/proof/link_audit.h"
 
-#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -163,9 +162,8 @@ void LinkAudit::AddUncopied() {
     std::vector<std::string> known(copied.begin(), copied.end());
     for (const auto& [name, topic] : link_.source_metadata().topics) known.push_back(name);
     const std::vector<std::string> misses = config.topics.FindMisses(known).value_or(std::vector<std::string>());
-    for (const std::string& name : config.topics.LiteralNames())
-      if (absl::c_linear_search(misses, name) && IsWanted(name, config).value_or(true))
-        wanted->emplace(name, config.names.Of(name));
+    for (const std::string& name : TopicPatterns::Parse(misses).value_or(TopicPatterns()).LiteralNames())
+      if (IsWanted(name, config).value_or(true)) wanted->emplace(name, config.names.Of(name));
   }
   for (const auto& [from, to] : *wanted) {
     if (copied.contains(from) || (order_.only != nullptr && !order_.only->Matches(from).value_or(true))) continue;

@@ -117,7 +117,7 @@ asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopic
   NotedOrigins noted = co_await ReadNotedOrigins(source_);
   const bool has_any_note = std::ranges::any_of(
       noted.by_topic, [this](const auto& topic) { return topic.second.contains(target_.cluster_id); });
-  const std::vector<std::string> named = config_.topics.LiteralNames();
+  const std::vector<std::string> named = config_.topics.Texts();  // only the plain name waives the checks
   for (const auto& [from, to] : topics) {
     const OriginsOfTopic& origins = noted.by_topic[from];
     const auto origin = origins.find(target_.cluster_id);

@@ -25,6 +25,17 @@ TEST(TopicPatterns, AreAlternatives) {
   for (const char* topic : {"a-1", "ccc", "a, b", ""}) EXPECT_FALSE(*patterns->Matches(topic)) << topic;
 }
 
+TEST(TopicPatterns, EachSpellingOfATopicIsItsName) {
+  const TopicPatterns exclude = *TopicPatterns::Parse({"db.*"});
+  for (const char* text : {"db.orders", R"(db\.orders)", R"(^db\.orders$)", R"(\Qdb.orders\E)"}) {
+    const TopicPatterns patterns = *TopicPatterns::Parse({text});
+    EXPECT_THAT(patterns.LiteralNames(), ElementsAre("db.orders")) << text;
+    EXPECT_EQ(patterns.ExplainExclusions({}, exclude, "topic")->size(), 1) << text;
+  }
+  for (const char* text : {"a.*", "a|b", "[ab]", R"(a\d)", "(?i)a", "^$", "^app-.$", "a:b"})
+    EXPECT_THAT(TopicPatterns::Parse({text})->LiteralNames(), IsEmpty()) << text;
+}
+
 TEST(TopicPatterns, EachSpellingOfAGroupIsItsName) {
   const std::pair<const char*, std::string> cases[] = {
       {"team:app", "team:app"},     {"^app$", "app"},      {R"(x\.y)", "x.y"}, {"$Default", "$Default"},

@@ -111,6 +111,8 @@ class ClustersGateTest(GateTestCase):
         self.assertEqual(self.gate("--topic", "orders,ordres"), {"topic:ordres": "not-at-source"})
         self.assertEqual(self.gate("--topic", "order.,ordre."), {"topic:ordre.": "not-at-source"})
         self.assertEqual(self.gate("--topic", "or.ers"), {"topic:or.ers": "not-at-source"})
+        for spelling in r"db\.users", r"^db\.users$", r"\Qdb.users\E":
+            self.assertEqual(self.gate("--topic", f"orders,{spelling}"), {"topic:db.users": "not-at-source"})
         self.assertEqual(self.gate("--topic", "x.*"), {"topic:*": "nothing-selected"})
         self.source.proxy.rules = {METADATA: forbid_orders}
         self.assertEqual(self.gate("--excuse", "group:*"), {"topic:orders": "source-unknown"})
