@@ -103,6 +103,7 @@ bool PlaceOffset(const TopicFacts& topic, Offset earlier, Offset later, bool has
 absl::Status GroupsAtSource::FindRetriableError() const {
   for (const auto& [name, group] : offsets)
     if (IsRetriable(group.status())) return group.status();
+  if (IsRetriable(target_failure)) return target_failure;
   return IsRetriable(incomplete) ? incomplete : absl::OkStatus();
 }
 
@@ -141,6 +142,9 @@ asio::awaitable<void> AddUnlistedGroups(asio::io_context& io, Admin& source, Adm
 
 void AddGroups(const GroupsAtSource& source, const MirrorConfig& config, AuditFacts& facts) {
   facts.groups_listed = source.incomplete;
+  // While a copy runs, the next audit repeats the search for hidden groups.
+  if (facts.promise != Promise::kRunning && IsRetriable(source.target_failure))
+    facts.groups_listed.Update(source.target_failure);
   std::map<std::string, const TopicFacts*> topics;
   for (const TopicFacts& topic : facts.topics)
     if (topic.excuse.empty()) topics[topic.name] = &topic;

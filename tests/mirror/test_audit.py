@@ -12,7 +12,7 @@ from two_leaders import TwoLeadersTestCase
 # isort: split
 import messages
 from client import array, data, int32, string
-from messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, METADATA, OFFSET_FETCH, TEXT
+from messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, TEXT
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
 JOIN_GROUP, HEARTBEAT = 11, 12
@@ -109,6 +109,16 @@ class AuditTest(AuditTestCase):
                 self.assertEqual(self.target.offset("orders", 0), 100)
                 cluster.proxy.rules = {}
         self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
+
+    def test_a_failed_search_for_hidden_groups_proves_nothing(self):
+        self.fill()
+        self.mirror("--group", "b.*")
+        file = self.work / "impatient.properties"
+        file.write_text("request.timeout.ms=1500\n")
+        self.source.proxy.rules = {LIST_GROUPS: lambda call: call.forward() | {"groups": []}}
+        self.target.proxy.rules = {LIST_GROUPS: lambda call: call.forward() | {"error": COORDINATOR_LOADS, "groups": []}}
+        run = self.mirror("--group", "b.*", "--source-config", file, "--target-config", file, expected=EXIT_DIVERGENCE)
+        self.assertRegex(run.stderr, "groups stay unavailable: .*target.*COORDINATOR_LOAD_IN_PROGRESS")
 
     def test_doctor_fails_if_the_target_refuses_a_group(self):
         self.fill()

@@ -9,8 +9,10 @@ from refused_groups import DESCRIBE_GROUPS, JOIN_GROUP, RefusedGroupsTestCase
 
 # isort: split
 from client import EARLIEST
+from messages import LIST_GROUPS
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
+COORDINATOR_LOADS = 14
 SKIPPED = "another mirror shares topic parcels.*give both the same groups, or exclude the topic from one"
 
 
@@ -131,6 +133,16 @@ class SharedGroupsTest(RefusedGroupsTestCase):
         run.wait_for_output("parcels: the target keeps records that the source has deleted: group hidden needs .*DESCRIBE")
         self.assertEqual(self.target.offset("parcels", 0, EARLIEST), 0)
         self.source.proxy.refused = None
+        wait_until(lambda: self.target.offset("parcels", 0, EARLIEST) == 3, lambda: str(run), step=0.3)
+
+    def test_a_failed_search_for_hidden_groups_holds_deletes(self):
+        run = self.start_member(*self.flags("--group", "app.*", "--follow-deletes", "parcels"))
+        self.wait_for_offsets("app")
+        self.target.proxy.rules = {LIST_GROUPS: lambda call: call.forward() | {"error": COORDINATOR_LOADS, "groups": []}}
+        self.source.delete_records("parcels", 0, 3)
+        run.wait_for_output("(?i)delet.*COORDINATOR_LOAD_IN_PROGRESS")
+        self.assertEqual(self.target.offset("parcels", 0, EARLIEST), 0)
+        self.target.proxy.rules = {}
         wait_until(lambda: self.target.offset("parcels", 0, EARLIEST) == 3, lambda: str(run), step=0.3)
 
     def test_a_forbidden_group_is_a_missing_permission(self):
