@@ -201,6 +201,17 @@ class ChartTest(KafkaTestCase):
                 self.assertEqual((role.items() <= annotations.items(), "WARNING" in notes), (is_created, not is_created))
             self.assertEqual(self.pods_of(f"with-{account}", 1)[0]["spec"]["serviceAccountName"], account)
 
+    def test_a_check_that_does_less_than_asked_gets_a_warning(self):
+        daily = {"schedule": "@daily"}
+        backup = LEAST | {"command": "backup", "store": {"location": "s3://bucket/east"}, "topics": ["a"], "backup": {"check": daily}}
+        lookahead = {"excludeTopics": ["(?!a).*"]}
+        for more, expected in (({}, []),
+                               ({"command": "mirror"}, ["backup.check.schedule has no effect"]),
+                               (lookahead, ["the scheduled check does not notice a missing topic"]),
+                               (lookahead | {"backup": {"check": daily | {"extraArgs": ["--topic=a"]}}}, [])):
+            notes = self.kubernetes.call("helm", "install", "checked", CHART, "--dry-run=client", "--values=-", text=json.dumps(backup | more)).stdout
+            self.assertEqual(re.findall("WARNING: (.*?),", notes), expected, more)
+
     def test_follow_copies_to_its_claim(self):
         [pod] = self.install("follow", command="follow", source={"bootstrapServers": self.cluster.bootstrap}, topics=["orders"])
         run = self.run_pod(pod)

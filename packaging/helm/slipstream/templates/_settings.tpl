@@ -118,15 +118,24 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- toJson (mergeOverwrite $ofProperties $ofFlags) }}
 {{- end }}
 
+{{/* What a backup excludes, as one regular expression. Empty: Helm cannot read it, as with a lookahead, so it may match any name. */}}
+{{- define "slipstream.excludedTopics" -}}
+{{- $all := mergeOverwrite (include "slipstream.config" . | fromJson) (include "slipstream.backupArgs" . | fromJson) }}
+{{- $excluded := printf "^(%s)$" (regexReplaceAll "\\s*,\\s*" (get $all "topics.exclude" | toString | trim) "|") }}
+{{- if regexMatch (print $excluded "|") "" }}{{ $excluded }}{{ end }}
+{{- end }}
+
+{{- define "slipstream.checkHasTopics" -}}
+{{- if regexMatch "(^| )(-t|--topic( |=))" (join " " .Values.backup.check.extraArgs) }}true{{ end }}
+{{- end }}
+
 {{/*
 The topics that a backup has by their plain names and does not exclude, separated by commas.
 Patterns are left out, because they may be meant for topics that do not exist yet.
 */}}
 {{- define "slipstream.namedTopics" -}}
 {{- $all := mergeOverwrite (include "slipstream.config" . | fromJson) (include "slipstream.backupArgs" . | fromJson) }}
-{{- $excluded := printf "^(%s)$" (regexReplaceAll "\\s*,\\s*" (get $all "topics.exclude" | toString | trim) "|") }}
-{{- /* A pattern that Helm cannot read, such as a lookahead, may exclude any name. */}}
-{{- if not (regexMatch (print $excluded "|") "") }}{{ $excluded = ".*" }}{{ end }}
+{{- $excluded := include "slipstream.excludedTopics" . | default ".*" }}
 {{- $internal := list "__consumer_offsets" "__transaction_state" "__share_group_state" }}
 {{- $names := list }}
 {{- /* A comma in brackets separates nothing. */}}

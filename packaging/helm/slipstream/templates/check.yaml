@@ -18,7 +18,7 @@
 {{- range list "topics" "excludeTopics" "groups" "sidecars" }}{{ $_ := set $values . list }}{{ end }}
 {{- /* `restore` fails for each name that the restore point lacks, and .* keeps the other topics in the check. */}}
 {{- $named := include "slipstream.namedTopics" . }}
-{{- if and $named (not (regexMatch "(^| )(-t|--topic( |=))" (join " " $values.extraArgs))) }}
+{{- if and $named (not (include "slipstream.checkHasTopics" .)) }}
   {{- $_ := set $values "topics" (list $named ".*") }}
 {{- end }}
 {{- $_ := set $values "settings" dict }}
