@@ -138,9 +138,15 @@ class SharedGroupsTest(RefusedGroupsTestCase):
     def test_a_failed_search_for_hidden_groups_holds_deletes(self):
         run = self.start_member(*self.flags("--group", "app.*", "--follow-deletes", "parcels"))
         self.wait_for_offsets("app")
-        self.target.proxy.rules = {LIST_GROUPS: lambda call: call.forward() | {"error": COORDINATOR_LOADS, "groups": []}}
+        searches = []
+
+        def fail(call):
+            searches.append(call)
+            return call.forward() | {"error": COORDINATOR_LOADS, "groups": []}
+
+        self.target.proxy.rules = {LIST_GROUPS: fail}
         self.source.delete_records("parcels", 0, 3)
-        run.wait_for_output("(?i)delet.*COORDINATOR_LOAD_IN_PROGRESS")
+        wait_until(lambda: len(searches) >= 3, lambda: str(run))
         self.assertEqual(self.target.offset("parcels", 0, EARLIEST), 0)
         self.target.proxy.rules = {}
         wait_until(lambda: self.target.offset("parcels", 0, EARLIEST) == 3, lambda: str(run), step=0.3)
