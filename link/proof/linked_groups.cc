@@ -68,7 +68,7 @@ asio::awaitable<void> LinkedGroups::AddHidden(Admin& target) {
   MirroredTopics topics;
   for (const auto& [name, topic] : by_source_name_) topics.emplace(name, topic->copy_name);
   co_await AddUnlistedGroups(tasks_.io(), source_, target, link_.config(), topics, all);
-  facts_.groups_listed = all.incomplete;
+  facts_.groups_listed = all.CheckListing(facts_.promise);
   for (const auto& [name, offsets] : all.offsets) {
     if (absl::IsNotFound(offsets.status()) || !found_.insert(name).second) continue;
     GroupFacts& group = facts_.groups.emplace_back();

@@ -42,6 +42,7 @@ bool MayBeCarried(const FetchedOffsetsOfGroup& group, const std::set<std::string
 }
 
 // Returns the selected groups of the target that a mirror may have carried there, and that `found` lacks.
+// Sets found.target_failure.
 asio::awaitable<std::set<std::string>> FindOnlyAtTarget(Admin& target, const MirrorConfig& config,
                                                         const MirroredTopics& topics, GroupsAtSource& found) {
   std::set<std::string> ids, copies;
@@ -107,6 +108,12 @@ absl::Status GroupsAtSource::FindRetriableError() const {
   return IsRetriable(incomplete) ? incomplete : absl::OkStatus();
 }
 
+// While a copy runs, the next audit repeats the search for hidden groups. A target that refuses to list its groups
+// fails no audit, because copying does not need that permission.
+absl::Status GroupsAtSource::CheckListing(Promise promise) const {
+  return incomplete.ok() && promise != Promise::kRunning && IsRetriable(target_failure) ? target_failure : incomplete;
+}
+
 asio::awaitable<GroupsAtSource> ReadGroupsAtSource(asio::io_context& io, Admin& source, Admin& target,
                                                    const MirrorConfig& config, const MirroredTopics& topics) {
   GroupsAtSource found;
@@ -141,10 +148,7 @@ asio::awaitable<void> AddUnlistedGroups(asio::io_context& io, Admin& source, Adm
 }
 
 void AddGroups(const GroupsAtSource& source, const MirrorConfig& config, AuditFacts& facts) {
-  facts.groups_listed = source.incomplete;
-  // While a copy runs, the next audit repeats the search for hidden groups.
-  if (facts.promise != Promise::kRunning && IsRetriable(source.target_failure))
-    facts.groups_listed.Update(source.target_failure);
+  facts.groups_listed = source.CheckListing(facts.promise);
   std::map<std::string, const TopicFacts*> topics;
   for (const TopicFacts& topic : facts.topics)
     if (topic.excuse.empty()) topics[topic.name] = &topic;

@@ -20,7 +20,8 @@ struct GroupsAtSource {
   absl::Status incomplete;      // why groups may be missing
   absl::Status target_failure;  // why hidden groups that only the target shows may be missing
 
-  absl::Status FindRetriableError() const;  // OK: another try would have the same errors
+  absl::Status FindRetriableError() const;           // OK: another try would have the same errors
+  absl::Status CheckListing(Promise promise) const;  // returns the value for AuditFacts::groups_listed
 };
 
 // Reads the groups that the patterns select. One that the source hides has an error, if the user has named it or a
