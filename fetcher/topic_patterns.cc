@@ -164,10 +164,10 @@ absl::StatusOr<std::vector<std::string>> TopicPatterns::ExplainExclusions(const 
   std::vector<std::string> sentences;
   if (exclude.size() == 0) return sentences;
   for (const NamePattern& pattern : patterns_) {
-    const std::optional<std::string> name = FindTopicName(pattern);
-    const std::vector<std::string> itself{name.value_or("")};
+    std::vector<std::string> itself;
+    if (std::optional<std::string> name = FindTopicName(pattern)) itself.push_back(*std::move(name));
     SLIP_ASSIGN_OR_RETURN(const std::set<std::string> exclusions,
-                          FindExclusions(pattern, name ? itself : names, exclude.patterns_));
+                          FindExclusions(pattern, itself.empty() ? names : itself, exclude.patterns_));
     if (!exclusions.empty())
       sentences.push_back(absl::StrCat("every ", noun, " that matches '", pattern.text(), "' is excluded by '",
                                        absl::StrJoin(exclusions, "' or '"), "'"));

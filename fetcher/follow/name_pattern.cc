@@ -131,9 +131,12 @@ std::optional<std::string> FindSpelledName(absl::string_view text) {
   std::vector<Token> tokens = Tokenize(absl::StripPrefix(text, "^"));
   if (!tokens.empty() && tokens.back().text == "$") tokens.pop_back();
   if (!tokens.empty() && tokens.back().text == ".") return std::nullopt;  // "app-." means app-1 and app-2
+  // "db.orders" is a name. Beside an escape or an anchor, a bare dot is meant as a wildcard.
+  const bool is_expression = absl::StrContains(text, '\\') || absl::StartsWith(text, "^") || absl::EndsWith(text, "$");
   std::string name;
   for (const Token& token : tokens) {
     absl::string_view part = token.text;
+    if (part == "." && is_expression) return std::nullopt;
     const bool is_escaped = part.size() == 2 && part[0] == '\\' && !absl::ascii_isalnum(part[1]);
     if (absl::ConsumePrefix(&part, "\\Q"))
       absl::StrAppend(&name, absl::StripSuffix(part, "\\E"));

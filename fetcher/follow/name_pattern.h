@@ -35,7 +35,7 @@ class NamePattern {
 // "a,b*" -> "a", "b*". Splits at commas outside of brackets, so "a{1,3}" is one pattern. Removes blanks around the
 // parts.
 std::vector<std::string> SplitPatterns(absl::string_view text);
-// Returns the name that a pattern spells out: "^a\+b$" -> "a+b". Before the end, "." and "$" stand for themselves.
+// Returns the name that a pattern spells out: "^a\+b$" -> "a+b". Returns nullopt if it has a wildcard.
 std::optional<std::string> FindSpelledName(absl::string_view text);
 // Turns a file name pattern into a regular expression: "orders*" -> "orders.*". Returns other texts unchanged.
 std::string FromFileNamePattern(absl::string_view text);

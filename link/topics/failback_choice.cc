@@ -135,8 +135,8 @@ asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopic
     else if (!facts.is_named && !facts.is_noted && IsRetriable(noted.incomplete))
       obstacles[to] = Undecided(noted.incomplete.message());
     else if (verdict == FailbackVerdict::kNotNoted)
-      obstacles[to] =
-          LeftAlone(to, "the source has not stored that it came from here; name it with --topic to take it over");
+      obstacles[to] = LeftAlone(
+          to, "the source has not stored that it came from here; pass its plain name to --topic to take it over");
     else if (verdict == FailbackVerdict::kTakeIfQuiet)
       watched.push_back(to);
     if (verdict == FailbackVerdict::kTakeIfQuiet && facts.is_noted) moved.push_back(to);

@@ -10,7 +10,7 @@ from two_leaders import TwoLeadersTestCase
 
 # isort: split
 from messages import DESCRIBE_SETTINGS, LIST_GROUPS, METADATA
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED
 
 
@@ -116,6 +116,9 @@ class ClustersGateTest(GateTestCase):
         self.assertEqual(self.gate("--topic", "x.*"), {"topic:*": "nothing-selected"})
         self.source.proxy.rules = {METADATA: forbid_orders}
         self.assertEqual(self.gate("--excuse", "group:*"), {"topic:orders": "source-unknown"})
+        for spelling in "orders", "^orders$":
+            run = self.check(EXIT_RUNTIME, "doctor", "-b", self.source.proxy.address, "--topic", f"quiet,{spelling}")
+            self.assertRegex(run.stdout, "(?m)^failed .*may not describe .*orders")
         run = self.check(EXIT_DIVERGENCE, "verify", "--records", url(self.source), url(self.target))
         self.assertRegex(run.stderr, "TOPIC_AUTHORIZATION_FAILED.*orders|orders.*TOPIC_AUTHORIZATION_FAILED")
 

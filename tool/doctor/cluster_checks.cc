@@ -1,10 +1,8 @@
 #include "tool/doctor/cluster_checks.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <set>
 #include <system_error>
@@ -23,17 +21,12 @@
 namespace slipstream {
 namespace {
 
-// Returns true if a pattern can be the name of one topic.
-bool IsTopicName(const std::string& pattern) {
-  return std::ranges::all_of(
-      pattern, [](unsigned char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; });
-}
-
 // A broker leaves out the topics that a client may not describe, unless it is asked for them by name.
 asio::awaitable<absl::StatusOr<std::vector<std::string>>> FindHidden(ClusterClient& cluster,
                                                                      const std::vector<std::string>& patterns) {
-  std::set<std::string> names;
-  std::ranges::copy_if(patterns, std::inserter(names, names.end()), IsTopicName);
+  SLIP_CO_ASSIGN_OR_RETURN(const TopicPatterns parsed, TopicPatterns::Parse(patterns));
+  const std::vector<std::string> literal = parsed.LiteralNames();
+  const std::set<std::string> names(literal.begin(), literal.end());
   std::vector<std::string> hidden;
   if (names.empty()) co_return hidden;
   SLIP_CO_ASSIGN_OR_RETURN(const ClusterMetadata found, co_await cluster.LookUp(names));
@@ -77,7 +70,8 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
                                : absl::StrCat(lead_in, "topics that this client may not describe do not show: ",
                                               HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}));
   for (size_t i = 0; i < misses.size(); ++i)
-    if (std::ranges::find(hidden, misses[i]) == hidden.end()) checkup.Warn("topics", explained[i], hint);
+    if (std::ranges::find(hidden, FindSpelledName(misses[i]).value_or(misses[i])) == hidden.end())
+      checkup.Warn("topics", explained[i], hint);
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
                            patterns.ExplainExclusions(names.offered, choice.exclude, "topic"));
   for (const std::string& sentence : excluded) checkup.Warn("topics", sentence);

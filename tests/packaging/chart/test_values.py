@@ -349,6 +349,7 @@ class ValuesTest(ProgramTestCase):
 
     def test_the_check_names_the_plain_topics_of_the_backup(self):
         for values, expected in (({"topics": ["a, b.c", r"d\.e", "f.*", "[g,h,i]", "j{1,2}", "__consumer_offsets"]}, [r"a,b.c,d\.e", ".*"]),
+                                 ({"topics": ["^a$", r"\Qb.c\E", "^d.*$"]}, [r"^a$,\Qb.c\E", ".*"]),
                                  ({"topics": []}, []),
                                  ({"excludeTopics": ["(?!b).*"]}, []),
                                  ({"settings": {"topics": "b,c", "topics.exclude": "x, c"}}, ["b", ".*"]),

@@ -140,7 +140,7 @@ Patterns are left out, because they may be meant for topics that do not exist ye
 {{- $names := list }}
 {{- /* A comma in brackets separates nothing. */}}
 {{- range regexReplaceAll `\[.*?\]|\(.*?\)` (get $all "topics" | toString) "*" | splitList "," }}
-  {{- $name := trim . | replace `\.` "." }}
+  {{- $name := trim . | trimPrefix "^" | trimSuffix "$" | trimPrefix `\Q` | trimSuffix `\E` | replace `\.` "." }}
   {{- if and (regexMatch `^[\w.-]+$` $name) (not (has $name $internal)) (not (regexMatch $excluded $name)) }}
     {{- $names = append $names (trim .) }}
   {{- end }}
