@@ -14,10 +14,10 @@ import messages
 from client import array, data, int32, string
 from messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, TEXT
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from troubles import COORDINATOR_LOADS
 
 JOIN_GROUP, HEARTBEAT = 11, 12
 TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
-COORDINATOR_LOADS = 14
 WITH_GROUP = ("--group", "billing")
 MINUTE_MS, HOUR_MS = 60_000, 3_600_000
 

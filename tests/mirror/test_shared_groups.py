@@ -11,8 +11,8 @@ from refused_groups import DESCRIBE_GROUPS, JOIN_GROUP, RefusedGroupsTestCase
 from client import EARLIEST
 from messages import LIST_GROUPS
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from troubles import COORDINATOR_LOADS
 
-COORDINATOR_LOADS = 14
 SKIPPED = "another mirror shares topic parcels.*give both the same groups, or exclude the topic from one"
 
 

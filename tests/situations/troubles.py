@@ -9,6 +9,7 @@ from proxy import Call, Rules
 from records import batch, last_epoch, letters_of, old_message, split
 
 UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC, LEADER_NOT_AVAILABLE, NOT_LEADER = -1, 1, 3, 5, 6
+COORDINATOR_LOADS = 14
 TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, POLICY_VIOLATION, SASL_AUTHENTICATION_FAILED = 29, 31, 44, 58
 READS = (FETCH, LIST_OFFSETS, EPOCH_END)
 NO_DATA = {"offset": -1, "epoch": -1, "time": -1, "high_watermark": -1, "last_stable": -1, "log_start": -1, "records": b""}
