@@ -10,6 +10,7 @@
 
 #include "audit/deletion_rules.h"
 #include "fetcher/client/same_topic.h"
+#include "fetcher/follow/name_pattern.h"
 #include "log/deletion_settings.h"
 
 namespace slipstream {
@@ -300,6 +301,17 @@ Judgement JudgeAcls(const AclFacts& acls) {
   return {Cause::kAgrees};
 }
 
+// Returns true if the source needs no topic of this name, because it is a pattern such as "orders-." that matches other
+// topics. A cluster with ACLs refuses a name whether or not it has such a topic.
+bool IsPatternWithMatches(const TopicFacts& named, const std::vector<TopicFacts>& topics) {
+  const bool is_unseen = absl::IsNotFound(named.source.status()) || absl::IsPermissionDenied(named.source.status());
+  if (!is_unseen || named.was_copied || !named.excuse.empty() || FindSpelledName(named.name)) return false;
+  const absl::StatusOr<NamePattern> pattern = NamePattern::Parse(named.name);
+  return pattern.ok() && std::ranges::any_of(topics, [&pattern](const TopicFacts& topic) {
+           return topic.source.ok() && pattern->Matches(topic.name).value_or(false);
+         });
+}
+
 template <class Predicate>
 std::vector<LateStart> FindStarts(const TopicFacts& topic, const Predicate& is_wanted) {
   std::vector<LateStart> starts;
@@ -337,6 +349,7 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
   if (!facts.groups_listed.ok()) add(ItemKind::kGroup, "", Unanswered(Cause::kSourceUnknown, facts.groups_listed));
   bool has_topics = facts.is_share || !facts.topics_listed.ok();
   for (const TopicFacts& topic : facts.topics) {
+    if (IsPatternWithMatches(topic, facts.topics)) continue;
     const std::optional<Judgement> identity = JudgeIdentity(topic);
     add(ItemKind::kTopic, topic.name, identity ? *identity : JudgeShape(topic));
     // A job has nothing left to do for a deleted topic, but applications cannot move on that alone.

@@ -72,6 +72,17 @@ std::vector<std::string> SplitAt(absl::string_view text, absl::string_view separ
   return parts;
 }
 
+// Returns true for "app-." and "v.-log". People leave the dot of a name such as "db.orders" unescaped, so a dot between
+// two words does not count.
+bool HasWildcardDot(const std::vector<Token>& tokens) {
+  const auto is_in_word = [&tokens](size_t i) {
+    return i < tokens.size() && (tokens[i].text == "_" || absl::ascii_isalnum(tokens[i].text.front()));
+  };
+  for (size_t i = 0; i < tokens.size(); ++i)
+    if (tokens[i].text == "." && (i == 0 || !is_in_word(i - 1) || !is_in_word(i + 1))) return true;
+  return false;
+}
+
 // Rewrites what ECMAScript, as in std::regex, reads in another way than Perl: "a*+" and "a**" are "a*", and "\\e" is
 // "e", as is each letter that has no meaning there. Such patterns must keep working.
 std::string FromEcmaScript(absl::string_view text) {
@@ -130,13 +141,10 @@ std::vector<std::string> SplitPatterns(absl::string_view text) {
 std::optional<std::string> FindSpelledName(absl::string_view text) {
   std::vector<Token> tokens = Tokenize(absl::StripPrefix(text, "^"));
   if (!tokens.empty() && tokens.back().text == "$") tokens.pop_back();
-  if (!tokens.empty() && tokens.back().text == ".") return std::nullopt;  // "app-." means app-1 and app-2
-  // "db.orders" is a name. Beside an escape or an anchor, a bare dot is meant as a wildcard.
-  const bool is_expression = absl::StrContains(text, '\\') || absl::StartsWith(text, "^") || absl::EndsWith(text, "$");
+  if (HasWildcardDot(tokens)) return std::nullopt;
   std::string name;
   for (const Token& token : tokens) {
     absl::string_view part = token.text;
-    if (part == "." && is_expression) return std::nullopt;
     const bool is_escaped = part.size() == 2 && part[0] == '\\' && !absl::ascii_isalnum(part[1]);
     if (absl::ConsumePrefix(&part, "\\Q"))
       absl::StrAppend(&name, absl::StripSuffix(part, "\\E"));

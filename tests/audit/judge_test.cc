@@ -256,6 +256,20 @@ TEST(ExpectedCopy, BoundsHoldThePlaceOfEachRecord) {
   }
 }
 
+TEST(Judge, NeedsNoTopicWithTheTextOfAMatchingPattern) {
+  for (const absl::Status& response : {absl::NotFoundError("unknown"), absl::PermissionDeniedError("refused")})
+    for (const std::string name : {"order.", "or.ers", "other."})
+      for (const bool was_copied : {false, true}) {
+        AuditFacts facts = WholeCopy(kComplete);
+        TopicFacts& named = facts.topics.emplace_back();
+        named.name = name;
+        named.source = response;
+        named.was_copied = was_copied;
+        const bool is_reported = std::ranges::count(Judge(facts).items, name, &AuditItem::name) > 0;
+        EXPECT_EQ(is_reported, was_copied || name != "order.") << name << ", " << response;
+      }
+}
+
 // A letter for each audit: the copy is (w)hole, (s)hort, its (p)artition or (t)opic does not respond. Returns a letter
 // for the trouble after each: (-) none, (s)hort or (u)nknown.
 std::string TroublesAfter(const std::string& audits) {

@@ -27,7 +27,7 @@ TEST(TopicPatterns, AreAlternatives) {
 
 TEST(TopicPatterns, EachSpellingOfATopicIsItsName) {
   const TopicPatterns exclude = *TopicPatterns::Parse({"db.*"});
-  for (const char* text : {"db.orders", R"(db\.orders)", R"(^db\.orders$)", R"(\Qdb.orders\E)"}) {
+  for (const char* text : {"db.orders", "^db.orders$", R"(db\.orders)", R"(^db\.orders$)", R"(\Qdb.orders\E)"}) {
     const TopicPatterns patterns = *TopicPatterns::Parse({text});
     EXPECT_THAT(patterns.LiteralNames(), ElementsAre("db.orders")) << text;
     EXPECT_EQ(patterns.ExplainExclusions({}, exclude, "topic")->size(), 1) << text;
@@ -38,15 +38,17 @@ TEST(TopicPatterns, EachSpellingOfATopicIsItsName) {
 
 TEST(TopicPatterns, EachSpellingOfAGroupIsItsName) {
   const std::pair<const char*, std::string> cases[] = {
-      {"team:app", "team:app"},     {"^app$", "app"},      {R"(x\.y)", "x.y"}, {"$Default", "$Default"},
-      {R"(\$Default)", "$Default"}, {R"(\Qa+b\E)", "a+b"}, {R"(a\$)", "a$"}};
+      {"team:app", "team:app"},     {"^app$", "app"},       {R"(x\.y)", "x.y"},    {"$Default", "$Default"},
+      {R"(\$Default)", "$Default"}, {R"(\Qa+b\E)", "a+b"},  {R"(a\$)", "a$"},      {"^team.app$", "team.app"},
+      {R"(a\+b.c)", "a+b.c"},       {"eu._app", "eu._app"}, {R"(a\.b.c)", "a.b.c"}};
   for (const auto& [text, name] : cases) {
     const TopicPatterns patterns = *TopicPatterns::Parse({text});
     EXPECT_TRUE(*patterns.Matches(name)) << text;
     EXPECT_THAT(patterns.LiteralGroupNames(), ElementsAre(name));
     EXPECT_THAT(patterns.LiteralGroupNames({name}), IsEmpty());
   }
-  for (const char* text : {"a.*", "a|b", "[ab]", R"(a\d)", "(?i)a", "a{2}", "^$", "app-.", "^app-.$"})
+  for (const char* text :
+       {"a.*", "a|b", "[ab]", R"(a\d)", "(?i)a", "a{2}", "^$", "app-.", "^app-.$", "team:.-app", "^v.-app$"})
     EXPECT_THAT(TopicPatterns::Parse({text})->LiteralGroupNames(), IsEmpty()) << text;
 }
 

@@ -153,6 +153,19 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertEqual(self.target.driver.consume("moved"), self.driver.consume("moved"))
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
 
+    def test_promote_requires_a_named_topic_in_each_spelling(self):
+        self.driver.create_topic("spelled-1-log", [[1]])
+        self.driver.produce("spelled-1-log", 10)
+        missing = {"db.plain": "db.plain", "db.escaped": r"db\.escaped", "db.anchored": "^db.anchored$"}
+        config = self.config("spelled")
+        link = self.link(config, "spelled-.-log", *missing.values())
+        self.assert_copied("spelled-1-log")
+        for name in missing:
+            others = [f"--excuse=topic:{other}" for other in missing if other != name]
+            self.assertIn(f"accept it with --excuse topic:{name}", self.promote(config, extra=others, expected=EXIT_RUNTIME).stderr)
+        self.promote(config, extra=[f"--excuse=topic:{name}" for name in missing])
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+
     def test_promote_refuses_what_the_audit_does_not_prove(self):
         month_ago = int(time.time() * 1000) - 30 * DAY_MS
         for topic in ("audited-ledger", "audited-fresh", "audited-taken", "audited-deleted"):

@@ -11,7 +11,7 @@ from two_leaders import TwoLeadersTestCase
 # isort: split
 from messages import DESCRIBE_SETTINGS, LIST_GROUPS, METADATA
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
-from troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED
+from troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC
 
 
 def url(cluster):
@@ -24,6 +24,15 @@ def forbid_orders(call):
     refused = [topic | {"error": TOPIC_AUTHORIZATION_FAILED, "id": bytes(16), "partitions": []}
                for topic in response["topics"] if topic["name"] == "orders" and call.request["topics"]]
     return response | {"topics": [topic for topic in response["topics"] if topic["name"] != "orders"] + refused}
+
+
+def forbid_unknown_topics(call):
+    """Responds as Kafka does to a user who has an ACL for each topic that exists."""
+    response = call.forward()
+    for topic in response["topics"]:
+        if topic["error"] == UNKNOWN_TOPIC:
+            topic["error"] = TOPIC_AUTHORIZATION_FAILED
+    return response
 
 
 class GateTestCase(TwoLeadersTestCase):
@@ -111,7 +120,7 @@ class ClustersGateTest(GateTestCase):
         self.assertEqual(self.gate("--topic", "orders,ordres"), {"topic:ordres": "not-at-source"})
         self.assertEqual(self.gate("--topic", "order.,ordre."), {"topic:ordre.": "not-at-source"})
         self.assertEqual(self.gate("--topic", "or.ers"), {"topic:or.ers": "not-at-source"})
-        for spelling in r"db\.users", r"^db\.users$", r"\Qdb.users\E":
+        for spelling in "^db.users$", r"db\.users", r"^db\.users$", r"\Qdb.users\E":
             self.assertEqual(self.gate("--topic", f"orders,{spelling}"), {"topic:db.users": "not-at-source"})
         self.assertEqual(self.gate("--topic", "x.*"), {"topic:*": "nothing-selected"})
         self.source.proxy.rules = {METADATA: forbid_orders}
@@ -121,6 +130,26 @@ class ClustersGateTest(GateTestCase):
             self.assertRegex(run.stdout, "(?m)^failed .*may not describe .*orders")
         run = self.check(EXIT_DIVERGENCE, "verify", "--records", url(self.source), url(self.target))
         self.assertRegex(run.stderr, "TOPIC_AUTHORIZATION_FAILED.*orders|orders.*TOPIC_AUTHORIZATION_FAILED")
+
+    def test_no_command_takes_a_matching_pattern_for_a_name(self):
+        self.source.create("shard-1-log")
+        self.source.delete_group("billing")
+        source, goal = ("-b", self.source.proxy.address), ("--until", "caught-up")
+        clusters = "--source", self.source.proxy.address, "--target", self.target.proxy.address
+        commands = (["doctor", *clusters],
+                    ["mirror", *clusters, *goal],
+                    ["follow", *source, "--log-dir", self.home / "files", *goal],
+                    ["backup", *source, "--to", self.home / "backup", *goal],
+                    ["verify", url(self.source), url(self.target), "--records"],
+                    ["verify", url(self.source), url(self.target), "--complete"],
+                    ["verify", url(self.source), self.home / "files", "--complete"])
+        patterns = "order.", "shard-.-log", "^shard-.-log$"
+        for rules in {}, {METADATA: forbid_unknown_topics}:
+            self.source.proxy.rules = rules
+            for words in commands:
+                with self.subTest(words=words, has_acls=bool(rules)):
+                    run = self.check(EXIT_DONE, *words, "--topic", ",".join(patterns))
+                    self.assertEqual([text for text in patterns if text in run.stdout + run.stderr], [], str(run))
 
     def test_equal_ends_do_not_hide_replaced_records(self):
         self.source.delete_group("billing")

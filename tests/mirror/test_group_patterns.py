@@ -42,8 +42,8 @@ class GroupPatternsTest(TwoLeadersTestCase):
         a, b = f"kafka://{self.source.proxy.address}/.*", f"kafka://{self.target.proxy.address}/.*"
         for words, code in (self.mirror_args("--until", "caught-up"), EXIT_DONE), (["verify", "--complete", a, b], EXIT_DIVERGENCE):
             self.check(EXIT_DONE, *words, "--group", "$Default")
-            for missing in "nope", "team:nope":
+            for missing in "nope", "team:nope", "^team.nope$":
                 with self.subTest(command=words[0], group=missing):
                     run = self.check(code, *words, "--group", f"$Default,{missing}")
-                    self.assertRegex(run.stdout + run.stderr, f"{missing}.*nothing to copy under this name")
+                    self.assertRegex(run.stdout + run.stderr, f"{missing.strip('^$')}.*nothing to copy under this name")
         self.assertEqual([offset for offset, _ in self.target.committed("$Default").values()], [4])

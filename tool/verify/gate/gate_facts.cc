@@ -101,7 +101,6 @@ class GateGatherer {
       co_await AskWithSameOffsets();
     co_await AddLeftoverOffsets();
     co_await AddUnlistedTopics();
-    DropNamesThatArePatterns();
     if (options_.acls && a_->backup() != nullptr)
       facts().acls = co_await AskRestoredAcls(a_->backup()->plan().source, b_->cluster()->admin(), listed_);
     facts().promise = promise();
@@ -314,20 +313,6 @@ class GateGatherer {
       topic.source = source.ok() ? absl::UnavailableError("its list of topics lacks this one") : source.status();
     }
     for (const std::string& name : excluded_) AddTopic(name).excuse = "--exclude";
-  }
-
-  // A name that ends with a point, such as "orders-.", is a pattern if it matches other topics. Then A need not have a
-  // topic of that name. A must have "db.orders", even if it has db_orders.
-  void DropNamesThatArePatterns() {
-    std::vector<std::string> found;
-    for (const TopicFacts& topic : facts().topics)
-      if (topic.source.ok()) found.push_back(topic.name);
-    std::erase_if(facts().topics, [&found](const TopicFacts& topic) {
-      if (!absl::IsNotFound(topic.source.status()) || topic.was_copied || !topic.excuse.empty()) return false;
-      if (!topic.name.ends_with('.')) return false;
-      const absl::StatusOr<TopicPatterns> pattern = TopicPatterns::Parse({topic.name});
-      return pattern.ok() && pattern->FindMisses(found).value_or(std::vector<std::string>(1)).empty();
-    });
   }
 
   TopicFacts& AddTopic(const std::string& name) {
