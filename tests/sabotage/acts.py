@@ -25,6 +25,7 @@ class Act(NamedTuple):
     needs_kafka_source: bool = False
     restarts_target: bool = False  # so its target is never the Kafka that all cells share
     misleads: bool = False  # no client could see through it, so it ends before the job gets its last records
+    erases_copy: bool = False  # of `orders`; a cluster deletes a topic's notes with it
 
 
 ACTS = {}
@@ -112,7 +113,7 @@ def records_deleted(scene):
     scene.job.copy.delete_records()
 
 
-@act(Has.OWN_COPY, needs_copy=True)
+@act(Has.OWN_COPY, needs_copy=True, erases_copy=True)
 def topic_deleted(scene):
     scene.job.copy.delete_topic()
 
@@ -127,12 +128,12 @@ def byte_changed(scene):
     scene.job.copy.change_byte()
 
 
-@act(Has.TARGET_CLUSTER)
+@act(Has.TARGET_CLUSTER, erases_copy=True)
 def topic_created(scene):
     scene.job.copy.create_again()
 
 
-@act(Has.TARGET_CLUSTER)
+@act(Has.TARGET_CLUSTER, erases_copy=True)
 def fewer_partitions(scene):
     scene.job.copy.create_again(partitions=1)
 

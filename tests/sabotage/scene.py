@@ -26,6 +26,7 @@ class Scene:
         self.story = []  # what has happened, for the message of a failure
         self.is_sabotaged = False
         self._lasting = []  # (act, generator) of the acts that have not ended
+        self._runs_before_erasure = None  # their number; None: no act has erased the copy
         job = JOBS[cell.job]
         self.target_name = workspace.enter_context(kafkas.link_target()) if job.needs_kafka_target else "target"
         self.source = self._site("source", cell.has_kafka_source)
@@ -106,6 +107,8 @@ class Scene:
                 if inspect.isgenerator(lasting := act.do(self)):
                     next(lasting)
                     self._lasting.append((act, lasting))
+                if act.erases_copy and self._runs_before_erasure is None:
+                    self._runs_before_erasure = len(self.runs)
             except Refused as refusal:
                 assert may_fail, f"the act has failed: {refusal}"
                 self.story.append(f"{act.name} is refused: {refusal}")
@@ -129,12 +132,24 @@ class Scene:
             return [(reader.LOSS, f"the copy cannot be read: {refusal}")]
         return list(reader.compare(goal, self.workload.read(), copy, with_group, self.job.retention_ms, self.job.count_refills()))
 
+    def _cannot_know_orders(self, runs, is_gate):
+        """Returns True if the source hides `orders`, its copy was erased before these runs began, and each has warned of the pattern."""
+        if self._runs_before_erasure is None or not any(act.name == "copied-topic-forbidden" for act, _ in self._lasting):
+            return False
+        copied = self.job.copy.read().topics.get(self.workload.orders)
+        if copied and (is_gate or any(copied.partitions.values())):  # a gate asks for each topic of the copy, even an empty one
+            return False
+        warning = f"no topic of the cluster matches '{self.workload.pattern}'"
+        return all(run in self.runs[self._runs_before_erasure:] and warning in run.output for run in runs)
+
     def _judge(self, who, succeeded, goal, with_group, is_gate):
         """If somebody has reported success, the reader finds the copy complete. Without an act everybody reports success."""
         self.story.append(f"{who} {'succeeds' if succeeded else 'does not succeed'} after {len(self.runs)} runs")
         assert succeeded or self.is_sabotaged, f"a false alarm of {who}"
         if not succeeded or self._is_misled:
             return
+        if self._cannot_know_orders(succeeded, is_gate):
+            goal = reader.Contents({name: topic for name, topic in goal.topics.items() if name != self.workload.orders})  # the group reads no other
         # Only a gate fails for a group that has moved to the copy. Others must name it.
         allowed = {reader.GROUP_MOVED: not is_gate and any(self.workload.group in run.output for run in succeeded),
                    reader.MORE_PARTITIONS: not is_gate and not self.job.keeps_partitions}
