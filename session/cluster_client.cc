@@ -318,24 +318,33 @@ void ClusterClient::ReportTroubleLater(TroubleSink trouble) {
 
 asio::awaitable<absl::Status> ClusterClient::Bootstrap(TroubleSink trouble) {
   const bool is_endless = config_.bootstrap_timeout > std::chrono::years(100);  // the clock could not count it
-  give_up_at_ = is_endless ? kNever : std::chrono::steady_clock::now() + config_.bootstrap_timeout;
+  const auto deadline = is_endless ? kNever : std::chrono::steady_clock::now() + config_.bootstrap_timeout;
   hopeless_.clear();
   last_failure_ = absl::OkStatus();
   if (trouble) ReportTroubleLater(std::move(trouble));
-  absl::Status found = co_await RefreshInTime();
-  if (found.ok() && config_.security.protocol != SecurityProtocol::kPlaintext) found = co_await IntroduceToAll();
-  trouble_timer_.cancel();
-  give_up_at_ = kNever;
-  if (connection_ != nullptr) connection_->NotAfter(kNever);
-  if (!found.ok()) co_return found;
-  // A short run would never doubt stale metadata that only lacks topics or partitions.
-  const std::shared_ptr<Connection> fresher =
-      co_await FindFresherBroker(io_, config_, *connection_, metadata_, introductions_);
-  if (closed_) co_return absl::CancelledError("cluster client closed");
-  if (fresher == nullptr) co_return found;
-  fresher->NotAfter(kNever);
-  std::exchange(connection_, fresher)->Close();
-  co_return co_await Refresh();
+  for (int attempts = 1;; ++attempts) {
+    give_up_at_ = deadline;
+    absl::Status found = co_await RefreshInTime();
+    if (found.ok() && config_.security.protocol != SecurityProtocol::kPlaintext) found = co_await IntroduceToAll();
+    trouble_timer_.cancel();
+    give_up_at_ = kNever;
+    if (connection_ != nullptr) connection_->NotAfter(kNever);
+    if (!found.ok()) co_return found;
+    // A short run would never doubt stale metadata that only lacks topics or partitions.
+    const std::shared_ptr<Connection> fresher =
+        co_await FindFresherBroker(io_, config_, *connection_, metadata_, introductions_);
+    if (closed_) co_return absl::CancelledError("cluster client closed");
+    if (fresher == nullptr) co_return found;
+    fresher->NotAfter(kNever);
+    std::exchange(connection_, fresher)->Close();
+    found = co_await Refresh();
+    if (found.ok() || closed_ || IsHopeless(found)) co_return found;
+    // That broker may be stopping. The next one may be the stale one, so the brokers are compared again.
+    const auto wait =
+        BackoffAfter(attempts, config_.reconnect_backoff, config_.reconnect_backoff_max, KernelRandom()());
+    if (std::chrono::steady_clock::now() + wait >= deadline) co_return found;
+    co_await sleep_.For(wait);
+  }
 }
 
 // Connects to all brokers at once, so that a wrong certificate of one ends the start, and not only the copying of its

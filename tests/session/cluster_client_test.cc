@@ -101,9 +101,11 @@ class AnsweringBroker {
   const int32_t id;
   int metadata_answers = 0;
   std::string cluster_id = "A";
-  bool confused = false;    // answers what was not asked
-  bool sends_back = false;  // to the bootstrap servers
-  int refusals = 0;         // so many connections are closed at once
+  bool confused = false;      // answers what was not asked
+  bool sends_back = false;    // to the bootstrap servers
+  int refusals = 0;           // so many connections are closed at once
+  int closes_at = 0;          // the number of the Metadata request that ends its connection; 0: none
+  bool stays_closed = false;  // each later one does too
   std::vector<MetadataResponseTopic> topics;
 
  private:
@@ -121,6 +123,7 @@ class AnsweringBroker {
       answer = EncodeResponse(versions, header.version, header.correlation_id).bytes;
     } else {
       ++metadata_answers;
+      if (stays_closed ? metadata_answers >= closes_at : metadata_answers == closes_at) socket.close();
       MetadataResponse metadata;
       metadata.cluster_id = cluster_id;
       metadata.topics = topics;
@@ -183,6 +186,25 @@ TEST(ClusterClient, AddressesThatAllMakeNoSenseEndTheBootstrap) {
   EXPECT_TRUE(absl::IsDataLoss(ended)) << ended;
   EXPECT_EQ(first.metadata_answers, 1);
   EXPECT_EQ(second.metadata_answers, 1);
+}
+
+TEST(ClusterClient, BootstrapSurvivesALostConnectionToTheFresherBroker) {
+  for (const bool has_stopped : {false, true}) {
+    asio::io_context io;
+    AnsweringBroker stale(io, 1), first(io, 2), second(io, 3);
+    const std::vector<AnsweringBroker*> all = {&stale, &first, &second}, unfenced = {&first, &second}, alone = {&first};
+    asio::co_spawn(io, stale.Serve(all), asio::detached);
+    asio::co_spawn(io, first.Serve(alone), asio::detached);  // the shortest list counts as the freshest
+    asio::co_spawn(io, second.Serve(unfenced), asio::detached);
+    first.closes_at = 2;  // after the comparison
+    first.stays_closed = has_stopped;
+    ClientConfig config;
+    config.reconnect_backoff = config.reconnect_backoff_max = std::chrono::milliseconds(1);
+    ClusterClient client(io, {stale.endpoint()}, config);
+    const absl::Status ended = RunToEndOn(io, client.Bootstrap());
+    EXPECT_TRUE(ended.ok()) << ended;
+    EXPECT_EQ(client.metadata().brokers.size(), (has_stopped ? unfenced : alone).size());
+  }
 }
 
 // Brokers 1 to 3 of one cluster; the first is the only one that a client knows at the start.
