@@ -26,7 +26,7 @@ class Scene:
         self.story = []  # what has happened, for the message of a failure
         self.is_sabotaged = False
         self._lasting = []  # (act, generator) of the acts that have not ended
-        self._runs_before_erasure = None  # their number; None: no act has erased the copy
+        self._runs_before_erasure = None  # how many runs had begun when an act erased the copy
         job = JOBS[cell.job]
         self.target_name = workspace.enter_context(kafkas.link_target()) if job.needs_kafka_target else "target"
         self.source = self._site("source", cell.has_kafka_source)
@@ -107,7 +107,7 @@ class Scene:
                 if inspect.isgenerator(lasting := act.do(self)):
                     next(lasting)
                     self._lasting.append((act, lasting))
-                if act.erases_copy and self._runs_before_erasure is None:
+                if act.erases_copy and moment != START and self._runs_before_erasure is None:
                     self._runs_before_erasure = len(self.runs)
             except Refused as refusal:
                 assert may_fail, f"the act has failed: {refusal}"
