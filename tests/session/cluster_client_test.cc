@@ -101,11 +101,11 @@ class AnsweringBroker {
   const int32_t id;
   int metadata_answers = 0;
   std::string cluster_id = "A";
-  bool confused = false;      // answers what was not asked
-  bool sends_back = false;    // to the bootstrap servers
-  int refusals = 0;           // so many connections are closed at once
-  int closes_at = 0;          // the number of the Metadata request that ends its connection; 0: none
-  bool stays_closed = false;  // each later one does too
+  bool confused = false;      // it responds with a wrong correlation id
+  bool sends_back = false;    // it responds with REBOOTSTRAP_REQUIRED
+  int refusals = 0;           // it closes this many new connections without a response
+  int closes_at = 0;          // it closes the connection at the Metadata request of this number; 0: never
+  bool stays_closed = false;  // it does so at each later request too
   std::vector<MetadataResponseTopic> topics;
 
  private:
