@@ -1,0 +1,18 @@
+# Writes the C++ blocks of Markdown pages into the working directory, with a file for each heading:
+# those under "## Be a broker" go to be_a_broker.inc. A compiler's errors then name the page and its line.
+/^```/ { in_example = 0 }
+
+in_example { print > file; next }
+
+/^#+ / {
+  file = tolower($0)
+  sub(/^#+ /, "", file)
+  gsub(/ /, "_", file)
+  gsub(/[^a-z0-9_]/, "", file)
+  file = file ".inc"
+}
+
+/^```cpp$/ {
+  in_example = 1
+  printf "#line %d \"%s\"\n", FNR + 1, FILENAME > file
+}

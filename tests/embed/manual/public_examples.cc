@@ -1,0 +1,56 @@
+// The examples that use the public headers. This file declares the names that they leave to the reader.
+
+// The README's example comes first, because it must compile without help.
+#include "embed_it.inc"
+
+// The others are from docs/develop/embedding.md.
+#include <slipstream/controller.h>
+#include <slipstream/follower.h>
+#include <slipstream/records.h>
+
+using namespace std::chrono_literals;
+
+void Fail(const std::string& message);
+void Log(const std::string& text);
+
+void CopyTopics(){
+#include "copy_topics.inc"
+}
+
+std::vector<std::string> LoadPositions();
+void DropFrom(const std::string& topic, int32_t index, int64_t offset);
+void StoreTogether(const std::string& topic, int32_t index, std::span<const std::byte> batches,
+                   const std::string& position);
+
+void Import(slipstream::Follower::Options& options) {
+#include "import_into_your_own_storage.inc"
+}
+
+void Handle(int64_t offset, std::optional<std::string_view> key, std::optional<std::string_view> value);
+
+void ReadRecords(const slipstream::Follower::Records& records, int64_t wanted_offset) {
+#include "read_records.inc"
+}
+
+void BeABroker() {
+#include "be_a_broker.inc"
+}
+
+void Respond(int16_t kafka_error, int64_t offset);
+void Respond(int16_t kafka_error, const Replicas::Fetched& fetched);
+
+void ServeClients(Replicas* replicas, std::span<std::byte> batch, const std::string& id, int16_t version) {
+#include "kafkas_clients.inc"
+}
+
+void UseTls(Replicas::Options& options) {
+#include "settings.inc"
+}
+
+void Store(const Replicas::State& state);
+void SendToReplicas(const Replicas::State& state);
+
+void ChangeIsr(const Replicas::State& state, const Replicas::IsrChange& change,
+               const slipstream::controller::Brokers& alive_brokers) {
+#include "the_controller.inc"
+}
