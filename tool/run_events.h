@@ -1,16 +1,9 @@
 // What `follow`, `mirror` and `backup` react to while they run: signals, the clock, and --timeout.
 #pragma once
 
-#include <absl/status/status.h>
-
-#include <CLI/App.hpp>
 #include <boost/asio/signal_set.hpp>
-#include <chrono>
-#include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "log/asio.h"
 
@@ -33,17 +26,5 @@ class RunEvents {
   asio::signal_set stop_signals_, reload_signal_;
   asio::steady_timer tick_, time_limit_;
 };
-
-CLI::Validator TimeLimitCheck();
-// Returns the value of the flag; zero: none. REQUIRES: the flag or the setting has checked it.
-std::chrono::milliseconds TimeLimit(const std::string& timeout);
-
-struct LaggingPartition {
-  std::string name;
-  std::optional<int64_t> lag;  // in offsets; nullopt: not known
-  std::string state;           // said if the lag is not known
-};
-// Returns the error that ends the run: it names the partitions that lag most.
-absl::Status NotCaughtUp(const std::string& timeout, std::vector<LaggingPartition> lagging);
 
 }  // namespace slipstream

@@ -12,7 +12,7 @@
 #include "link/topics/source_settings.h"
 #include "log/deletion_settings.h"
 #include "mirror/proof/leftover_offsets.h"
-#include "session/admin/topic_facts.h"
+#include "session/admin/setting_values.h"
 
 namespace slipstream {
 namespace {

@@ -1,5 +1,5 @@
 // Decides which of the target's topics a link with --failback may take over. Nobody else can write to them afterwards,
-// so it has to be proven first that the direction is right, and that they are exact copies.
+// so it has to be proven first that the direction is right. copy_check.h proves that they are exact copies.
 #pragma once
 
 #include <absl/status/status.h>
@@ -60,11 +60,5 @@ class FailbackChoice {
   PartitionReader& target_reader_;
   std::map<Uuid, Look> first_looks_;  // by the ids of the target's topics
 };
-
-// Returns OK if the target's partition is empty, or if the source has its last records at the same offsets, and both
-// have committed the same transactions. kFailedPrecondition says what differs. kUnavailable: one of these transactions
-// is still open. Other errors are those of PartitionReader.
-asio::awaitable<absl::Status> CheckCopy(PartitionReader& source, TopicPartition from, PartitionReader& target,
-                                        TopicPartition to);
 
 }  // namespace slipstream

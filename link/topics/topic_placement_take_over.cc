@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "link/topics/copy_check.h"
 #include "link/topics/topic_placement.h"
 #include "log/status.h"
 #include "mirror/advice.h"

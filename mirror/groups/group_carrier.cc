@@ -6,6 +6,7 @@
 
 #include "audit/group_members.h"
 #include "log/status.h"
+#include "mirror/groups/commit_rules.h"
 #include "mirror/groups/group_rules.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "log/status.h"
-#include "mirror/groups/group_rules.h"
+#include "mirror/groups/commit_rules.h"
 #include "session/admin/admin.h"
 
 namespace slipstream {

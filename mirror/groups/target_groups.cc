@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "mirror/groups/group_rules.h"
+#include "mirror/groups/commit_rules.h"
 
 namespace slipstream {
 

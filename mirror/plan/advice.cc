@@ -3,10 +3,8 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "fetcher/topic_patterns.h"
-#include "log/status.h"
 #include "session/login/login.h"
 
 namespace slipstream {
@@ -18,21 +16,6 @@ constexpr size_t kTopicsListedMax = 5;
 std::string PrincipalOf(const SecurityConfig& security) {
   if (security.uses_sasl()) return security.sasl.username.empty() ? "NAME" : security.sasl.username;
   return security.uses_tls() && security.tls.has_certificate() ? "SUBJECT" : "ANONYMOUS";
-}
-
-void NoteRights(const MetadataResponseTopic& topic, const std::vector<AclOperation>& operations, TopicRights& rights) {
-  const std::string name = topic.name.value_or("");
-  if (topic.error_code == KafkaError::kTopicAuthorizationFailed) {
-    rights.hidden.push_back(name);
-  } else if (topic.error_code == KafkaError::kUnknownTopicOrPartition) {
-    rights.missing.push_back(name);
-  } else if (topic.topic_authorized_operations == kAuthorizedOperationsNotAsked) {
-    rights.are_reported = false;
-  } else {
-    for (const AclOperation operation : operations)  // one bit for each
-      if ((topic.topic_authorized_operations >> static_cast<int>(operation) & 1) == 0)
-        rights.refused[operation].push_back(name);
-  }
 }
 
 }  // namespace
@@ -61,12 +44,5 @@ std::string HowToAllow(const Endpoint& broker, const SecurityConfig& security,
 }
 
 std::string ListTopics(const std::vector<std::string>& topics) { return ListSomeNames(topics, kTopicsListedMax); }
-
-asio::awaitable<absl::Status> AskForRights(Admin& cluster, std::vector<std::string> topics,
-                                           std::vector<AclOperation> operations, TopicRights& rights) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await cluster.DescribeTopicRights(std::move(topics)));
-  for (const MetadataResponseTopic& topic : described) NoteRights(topic, operations, rights);
-  co_return absl::OkStatus();
-}
 
 }  // namespace slipstream

@@ -12,7 +12,7 @@
 #include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
 #include "mirror/topics/chosen_settings.h"
-#include "session/admin/topic_facts.h"
+#include "session/admin/setting_values.h"
 
 namespace slipstream {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "audit/group_members.h"
 #include "log/status.h"
-#include "mirror/groups/group_rules.h"
+#include "mirror/groups/commit_rules.h"
 #include "mirror/restore/record_restore.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"

@@ -7,7 +7,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
-#include "session/admin/topic_facts.h"
+#include "session/admin/setting_values.h"
 
 namespace slipstream {
 namespace {

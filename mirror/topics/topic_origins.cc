@@ -13,7 +13,7 @@
 #include "log/status.h"
 #include "mirror/topics/chosen_settings.h"
 #include "mirror/topics/copy_login.h"
-#include "session/admin/topic_facts.h"
+#include "session/admin/setting_values.h"
 
 namespace slipstream {
 namespace {

@@ -10,7 +10,7 @@
 #include "session/admin/admin.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
-#include "session/admin/topic_facts.h"
+#include "session/admin/setting_values.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/messages/alter_partition_reassignments.h"
 #include "session/wire/messages/delete_records.h"

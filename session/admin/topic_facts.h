@@ -2,11 +2,9 @@
 #pragma once
 
 #include <absl/strings/match.h>
-#include <absl/strings/string_view.h>
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 
@@ -38,14 +36,6 @@ inline Admin::Result<std::map<std::string, int16_t>> ReadReplicaCounts(Admin& ad
     if (fewest > 0) counts[topic.name.value_or("")] = static_cast<int16_t>(fewest);
   }
   co_return counts;
-}
-
-// Translates values of topic settings that other brokers have and Kafka refuses.
-// Redpanda keeps tombstones for ever with delete.retention.ms=-1. That becomes a century: Kafka adds the value to a
-// timestamp, so the largest number would overflow.
-inline std::optional<std::string> AsValueOfKafka(absl::string_view setting, std::optional<std::string> value) {
-  if (setting == "delete.retention.ms" && value == "-1") return "3153600000000";
-  return value;
 }
 
 }  // namespace slipstream

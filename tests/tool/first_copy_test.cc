@@ -5,6 +5,8 @@
 
 #include <vector>
 
+#include "tool/doctor/copy_estimate.h"
+
 namespace slipstream {
 namespace {
 

@@ -16,6 +16,7 @@
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
 #include "tool/doctor/cluster_checks.h"
+#include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/http/status_server.h"
 #include "tool/output/json_line.h"
@@ -27,6 +28,7 @@
 #include "tool/status/diagnosis.h"
 #include "tool/status/progress_printer.h"
 #include "tool/systemd.h"
+#include "tool/time_limit.h"
 
 namespace slipstream {
 namespace {

@@ -16,6 +16,7 @@
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/list_offsets.h"
 #include "session/wire/messages/metadata.h"
+#include "tool/doctor/failed_step.h"
 
 namespace slipstream {
 namespace {
@@ -77,23 +78,6 @@ absl::Status FindVersions(const Connection& connection, int16_t fetch_version_ma
 }
 
 }  // namespace
-
-Finding FailedStep(std::string check, const absl::Status& why, absl::string_view what_to_do) {
-  return {.check = std::move(check),
-          .health = Health::kFailed,
-          .text = absl::StrCat(why.message(), what_to_do),
-          .cause = absl::IsUnauthenticated(why) ? FailureCause::kAuthentication : FailureCause::kCannotStart};
-}
-
-Finding CheckLogin(Login& login) {
-  constexpr std::chrono::seconds kWaitMax{40};  // Kerberos gives up after about 30
-  const auto credential = login.Current(std::chrono::steady_clock::now() + kWaitMax);
-  if (!credential.ok()) return FailedStep(login.source().kind, credential.status());
-  Finding finding{.check = login.source().kind, .text = absl::StrCat("got ", (*credential)->description)};
-  if (const auto lifetime = (*credential)->lifetime)
-    absl::StrAppend(&finding.text, ", valid for ", std::chrono::round<std::chrono::seconds>(*lifetime).count(), " s");
-  return finding;
-}
 
 asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, ClientConfig config,
                                    int16_t fetch_version_max, AddressCheckup& checkup) {

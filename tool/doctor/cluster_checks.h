@@ -4,7 +4,6 @@
 
 #include <absl/status/status.h>
 
-#include <filesystem>
 #include <set>
 #include <string>
 #include <vector>
@@ -43,14 +42,5 @@ void CheckCluster(const FollowConfig& config, const TopicChoice& choice, const R
 
 // Prints warnings and failures on stderr, and keeps the first failure in `failure`, which outlives the result.
 ReportFinding ReportTroubles(absl::Status& failure);
-
-// For --dry-run of `follow`, `backup` and a link.
-// Prints the topics that would be copied to `destination`, and on stderr what `doctor` finds wrong with the cluster.
-// Changes nothing. Fails if a check does, or if no topic would be copied. `chosen` gets the topics.
-absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
-                           bool json, std::vector<std::string>* chosen = nullptr);
-
-// Returns the topics that have a partition in these log dirs. Skips a log dir that it cannot read.
-std::set<std::string> TopicsInLogDirs(const std::vector<std::filesystem::path>& log_dirs);
 
 }  // namespace slipstream

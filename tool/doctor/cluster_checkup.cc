@@ -12,6 +12,8 @@
 #include "session/link_width.h"
 #include "tool/doctor/broker_address.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/failed_step.h"
+#include "tool/doctor/login_check.h"
 
 namespace slipstream {
 

@@ -10,7 +10,6 @@
 #include <string>
 
 #include "mirror/plan/finding.h"
-#include "mirror/plan/first_copy.h"
 
 namespace slipstream {
 
@@ -66,11 +65,5 @@ ExpectedRate EstimateRate(const WayToCluster& way, Transfer transfer);
 
 // Returns the estimate as advice. For a near cluster it has only the round trip.
 Finding CheckRate(const WayToCluster& way, Transfer transfer);
-
-// These say how large a mirror's first copy is, and how long it takes.
-Finding DescribeCopySize(const FirstCopy& copy);
-// The rates are nullopt for a near cluster. `throttle` is in bytes per second.
-Finding DescribeCopyTime(const FirstCopy& copy, const std::optional<ExpectedRate>& from_source,
-                         const std::optional<ExpectedRate>& to_target, int64_t throttle);
 
 }  // namespace slipstream

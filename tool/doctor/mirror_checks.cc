@@ -15,12 +15,13 @@
 #include "mirror/plan/advice.h"
 #include "mirror/plan/migration_plan.h"
 #include "mirror/plan/target_trial.h"
+#include "mirror/plan/topic_rights.h"
 #include "mirror/position/checkpoint_store.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
 #include "tool/doctor/cluster_checks.h"
-#include "tool/doctor/expected_rate.h"
+#include "tool/doctor/copy_estimate.h"
 
 namespace slipstream {
 namespace {

@@ -6,13 +6,10 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <iostream>
 
 #include "log/status.h"
 #include "log/topic_partition.h"
-#include "tool/common_flags.h"
 #include "tool/dump/dump_files.h"
-#include "tool/exit_code.h"
 
 namespace slipstream {
 namespace {
@@ -102,22 +99,6 @@ absl::Status DumpPath(FileIo& io, const std::filesystem::path& path, const DumpO
     return absl::DataLossError(absl::StrCat(path.native(), ": ", report.problems(),
                                             report.problems() == 1 ? " problem" : " problems", " found"));
   return absl::OkStatus();
-}
-
-void AddDumpFlags(CLI::App& command, DumpFlags& flags) {
-  AddPathFlag(command, "PATH", flags.path, "a log, index or checkpoint file, a partition directory or a log dir")
-      ->required();
-  command.add_flag("--deep", flags.deep, "show each record too, with its key and value");
-}
-
-absl::Status RunDump(const DumpFlags& flags) {
-  DumpOptions options;
-  options.deep = flags.deep;
-  const absl::Status dumped = DumpPath(SystemFileIo(), flags.path, options, std::cout);
-  std::cout.flush();
-  if (absl::IsNotFound(dumped) || absl::IsPermissionDenied(dumped)) return WithExitCode(dumped, ExitCode::kCannotStart);
-  if (absl::IsInvalidArgument(dumped)) return WithExitCode(dumped, ExitCode::kUsage);
-  return dumped;
 }
 
 }  // namespace slipstream

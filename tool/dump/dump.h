@@ -4,11 +4,9 @@
 
 #include <absl/status/status.h>
 
-#include <CLI/App.hpp>
 #include <cstddef>
 #include <filesystem>
 #include <ostream>
-#include <string>
 
 #include "log/io/file_io.h"
 
@@ -24,14 +22,5 @@ struct DumpOptions {
 // the dump goes on, and returns kDataLoss at the end. kInvalidArgument: a file of an unknown kind. kNotFound: a
 // directory without any known file. An error of FileIo ends the dump.
 absl::Status DumpPath(FileIo& io, const std::filesystem::path& path, const DumpOptions& options, std::ostream& out);
-
-// The command line.
-struct DumpFlags {
-  std::string path;
-  bool deep = false;
-};
-
-void AddDumpFlags(CLI::App& command, DumpFlags& flags);
-absl::Status RunDump(const DumpFlags& flags);
 
 }  // namespace slipstream

@@ -20,6 +20,7 @@
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
 #include "tool/doctor/cluster_checks.h"
+#include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/follow/description_keeper.h"
 #include "tool/follow/follow_audit.h"
@@ -35,6 +36,7 @@
 #include "tool/status/follow_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/systemd.h"
+#include "tool/time_limit.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {

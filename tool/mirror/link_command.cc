@@ -21,6 +21,7 @@
 #include "tool/broker/broker_run.h"
 #include "tool/broker/join.h"
 #include "tool/doctor/cluster_checks.h"
+#include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/mirror/link_control.h"
 #include "tool/output/print.h"

@@ -36,6 +36,7 @@
 #include "tool/status/mirror_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/systemd.h"
+#include "tool/time_limit.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {

@@ -19,9 +19,9 @@
 #include "tool/output/amounts.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
-#include "tool/run_events.h"
 #include "tool/run_main.h"
 #include "tool/status/progress_printer.h"
+#include "tool/time_limit.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {

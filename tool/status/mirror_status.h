@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "mirror/mirror.h"
-#include "tool/run_events.h"
 #include "tool/status/run_status.h"
+#include "tool/time_limit.h"
 
 namespace slipstream {
 

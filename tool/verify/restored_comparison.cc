@@ -3,20 +3,16 @@
 #include <absl/strings/str_cat.h>
 
 #include <deque>
-#include <set>
 #include <utility>
 
-#include "audit/audited_cluster.h"
 #include "audit/read_record.h"
 #include "backup/read/committed_reader.h"
 #include "backup/read/coordinator_state.h"
 #include "fetcher/client/committed_batches.h"
 #include "log/status.h"
 #include "mirror/records/outgoing_records.h"
-#include "mirror/restore/restore_facts.h"
 #include "mirror/restore/restore_target.h"
 #include "settings/time/point_in_time.h"
-#include "tool/backup/restore_order_of.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
@@ -173,30 +169,6 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> AskAboutRestoreOrder(TaskGroup& tasks, const ClientConfig& client, RestoreTarget& target,
-                                                   const RestorePlan& plan, const RestoreOrder& order,
-                                                   AuditFacts& facts) {
-  SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target.Open(/*only_looks=*/true)));
-  RestoredPartitions partitions;
-  for (const auto& [from, end] : order.ends) {
-    const TopicPartition to{order.topics.at(from.topic).target, from.partition};
-    RestoredPartition& partition =
-        partitions.try_emplace(from, from, to, plan.partitions.at(from).mark.start).first->second;
-    if (order.commits.contains(from)) partition.commits = order.commits.at(from);
-    const auto noted = target.checkpoints().find(to);
-    if (noted != target.checkpoints().end() && noted->second.point == order.point &&
-        noted->second.source_topic == from.topic && !noted->second.range)
-      partition.checkpoint = noted->second;
-  }
-  facts = ExpectRestored(order, partitions, RestoreTarget::Checkpoints());
-  facts.promise = Promise::kComplete;
-  AuditedCluster cluster(tasks, client, target.metadata(), "target");
-  co_await cluster.AskAsCopy(facts);
-  for (TopicFacts& topic : facts.topics)
-    AllowSourceRetention(order.topics.at(topic.name), /*may_have_expired=*/false, topic);
-  co_return absl::OkStatus();
-}
-
 }  // namespace
 
 void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const TopicRenaming& names,
@@ -206,34 +178,6 @@ void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster
   // The partitions stay in the list then, and their comparison meets the same error.
   RunMain(io, CompareAllRestored(target, backup, names, partitions, report)).IgnoreError();
   target.Close();
-}
-
-absl::StatusOr<AuditFacts> AskRestoredCluster(const BackupSource& backup, const MirroredCluster& cluster,
-                                              const TopicRenaming& names, const std::vector<TopicPartition>& partitions,
-                                              const std::vector<std::string>& groups) {
-  const std::set<TopicPartition> chosen(partitions.begin(), partitions.end());
-  const auto is_chosen = [&](const TopicPartition& each) -> absl::StatusOr<bool> { return chosen.contains(each); };
-  // The plan of `backup` may lack the ranges that have the groups.
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, backup.backup().Plan(backup.plan().summary, is_chosen));
-  RestoreOrder order;
-  order.point = backup.backup().NameOfPoint(plan.summary);
-  MirroredTopics renamed;
-  for (const auto& [name, described] : plan.source.topics) renamed[name] = names.Of(name);
-  AddPlannedTopics(plan, renamed, order);
-  RestoreFlags flags;
-  flags.groups = groups;
-  TransactionLedger ledger;
-  SLIP_RETURN_IF_ERROR(
-      WithBackupExitCode(AddRestoredCommits(*backup.backup().store, plan, flags, ledger, order), ExitCode::kRuntime));
-
-  asio::io_context io(1);
-  TaskGroup tasks(io);
-  RestoreTarget target(io, cluster, [](const FollowNotice&) {});
-  AuditFacts facts;
-  const absl::Status asked = RunMain(io, AskAboutRestoreOrder(tasks, cluster.client, target, plan, order, facts));
-  target.Close();
-  SLIP_RETURN_IF_ERROR(asked);
-  return facts;
 }
 
 }  // namespace slipstream

@@ -19,7 +19,7 @@
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
 #include "tool/verify/gate/same_offsets_proof.h"
-#include "tool/verify/restored_comparison.h"
+#include "tool/verify/restored_audit.h"
 
 namespace slipstream {
 namespace {

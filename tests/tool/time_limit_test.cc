@@ -1,4 +1,4 @@
-#include "tool/run_events.h"
+#include "tool/time_limit.h"
 
 #include <gtest/gtest.h>
 
