@@ -12,11 +12,12 @@ import subprocess
 import tempfile
 import time
 
-from append_delays import percentile
-from comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, median_rows, note, process_cpu, report
-from harness import program
-from joined import Joined
-from kafka_cluster import Driver, KafkaCluster, free_port_range, wait_until
+from bench.compare.append_delays import percentile
+from bench.compare.comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, median_rows, note, process_cpu, report
+from bench.compare.joined import Joined
+from tests.kafka.kafka_cluster import Driver, KafkaCluster
+from tests.support.ports import free_port_range
+from tests.support.program_runs import program, wait_until
 
 HEAD = ["brokers", "median, ms", "p99, ms", "records", "leader, % of a core", "follower, % of a core"]
 BUSY, IDLE = "busy", "idle"

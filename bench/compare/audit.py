@@ -22,15 +22,15 @@ import urllib.request
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from brokers import LOCAL, Broker, lead_broker, unique
-from comparison import build_program, note, process_cpu, run_measured
-from copies import running
-from counting_proxy import CountingProxy, NotedRequest, round_trips_in_sequence
-from delay_line import DelayLine, delay_line, far_address, what_is_missing
-from figures import Figures
-from json_batches import json_batches
-from ports import free_port_range
-from program_runs import program, wait_until
+from bench.compare.brokers import LOCAL, Broker, lead_broker, unique
+from bench.compare.comparison import build_program, note, process_cpu, run_measured
+from bench.compare.copies import running
+from bench.compare.figures import Figures
+from bench.compare.json_batches import json_batches
+from tests.support.counting_proxy import CountingProxy, NotedRequest, round_trips_in_sequence
+from tests.support.delay_line import DelayLine, delay_line, far_address, what_is_missing
+from tests.support.ports import free_port_range
+from tests.support.program_runs import program, wait_until
 
 CASES = ("mirror", "gate", "offsets")
 HOST = 2

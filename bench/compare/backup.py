@@ -13,17 +13,14 @@ import os
 import pathlib
 import shlex
 import shutil
-import sys
 import tempfile
 from collections.abc import Callable
 
-from comparison import ROOT, add_beside_argument, add_brief_argument, build_program, in_turns, note, report
-from follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_rounds, medians_of
-from harness import program
-from kafka_cluster import KafkaCluster
-
-sys.path.insert(0, str(ROOT / "tests" / "backup"))
-from s3_server import S3Server
+from bench.compare.comparison import add_beside_argument, add_brief_argument, build_program, in_turns, note, report
+from bench.compare.follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_rounds, medians_of
+from tests.backup.s3_server import S3Server
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.program_runs import program
 
 HEAD = ["program", "MB/s", "CPU-s/GB", "peak RSS MiB"]
 BUCKET = "bucket"

@@ -12,10 +12,10 @@ import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from kafka_cluster import KafkaCluster
-from kafka_wire import CREATE_TOPICS, OFFSET_COMMIT, PRODUCE, WireClient, array, data, int8, int16, int32, int64, request, string
-from ports import free_port_range
-from program_runs import Slipstream, wait_until
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.kafka_wire import CREATE_TOPICS, OFFSET_COMMIT, PRODUCE, WireClient, array, data, int8, int16, int32, int64, request, string
+from tests.support.ports import free_port_range
+from tests.support.program_runs import Slipstream, wait_until
 
 KAFKA_VERSION = "4.4.0"
 LOCAL = "127.0.0.1"

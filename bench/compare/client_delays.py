@@ -1,14 +1,14 @@
 """How long another client waits for its responses meanwhile. A process of its own, so that it does not wait for the comparison's thread."""
 
 import contextlib
-import os
 import select
 import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
 
-from kafka_wire import METADATA, WireClient, array, request, string
+from tests.support.kafka_wire import METADATA, WireClient, array, request, string
+from tests.support.program_runs import ROOT
 
 PAUSE_SECONDS = 0.002  # between two requests
 
@@ -17,8 +17,8 @@ class ClientDelays:
     """Asks a broker for the metadata of one topic, again and again. `login`: user and password, if the broker wants them."""
 
     def __init__(self, address: str, topic: str, login: Sequence[str]) -> None:
-        self.process = subprocess.Popen([sys.executable, "-B", __file__, address, topic, *login], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        text=True, env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
+        self.process = subprocess.Popen([sys.executable, "-B", "-m", __name__, address, topic, *login], cwd=ROOT, stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, text=True)
         assert self.process.stdout
         self.process.stdout.readline()  # it is connected
 

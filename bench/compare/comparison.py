@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from types import ModuleType
 from typing import NamedTuple
 
-from program_runs import program
+from tests.support.program_runs import program
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -25,7 +25,7 @@ IS_TRIAL = "COMPARE_TRIAL" in os.environ  # set by `page --trial`: the figures d
 
 def module_of(kind: str) -> ModuleType:
     """Returns the module with a kind's add_arguments() and main()."""
-    return importlib.import_module({"link": "far", "codecs": "compressed"}.get(kind, kind))  # Python has a module `codecs`
+    return importlib.import_module("bench.compare." + {"link": "far", "codecs": "compressed"}.get(kind, kind))
 
 
 def build(target: str, *packages: str) -> None:

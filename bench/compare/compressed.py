@@ -25,14 +25,27 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-from brokers import Broker, KafkaSetup, Topic, kafka_brokers, lead_broker, produce_request, record_count, use_kafka_version
-from comparison import build_program, note, process_cpu, settle
-from copies import FRANZ_GO, GB, MB, Copy, add_common_arguments, bytes_at, franz_go_command, measure, mirror_command, programs, running, target_topic
-from figures import Figures, in_turn
-from json_batches import compressed_by, json_batches
-from log_files import BATCH_HEADER, batches
-from program_runs import program, wait_until
-from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from bench.compare.brokers import Broker, KafkaSetup, Topic, kafka_brokers, lead_broker, produce_request, record_count, use_kafka_version
+from bench.compare.comparison import build_program, note, process_cpu, settle
+from bench.compare.copies import (
+    FRANZ_GO,
+    GB,
+    MB,
+    Copy,
+    add_common_arguments,
+    bytes_at,
+    franz_go_command,
+    measure,
+    mirror_command,
+    programs,
+    running,
+    target_topic,
+)
+from bench.compare.figures import Figures, in_turn
+from bench.compare.json_batches import compressed_by, json_batches
+from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from tests.support.log_files import BATCH_HEADER, batches
+from tests.support.program_runs import program, wait_until
 
 CODECS = {"lz4": 3, "zstd": 4, "gzip": 1, "snappy": 2}  # with their numbers in a batch's attributes
 CASES = (*(f"{codec}-{target}" for codec in CODECS for target in ("kafka", "lead")), "steady")

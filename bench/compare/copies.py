@@ -14,9 +14,9 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from brokers import Broker, Topic, unique
-from comparison import OTHER, ROOT, process_cpu
-from program_runs import Slipstream, program
+from bench.compare.brokers import Broker, Topic, unique
+from bench.compare.comparison import OTHER, ROOT, process_cpu
+from tests.support.program_runs import Slipstream, program
 
 MB, GB = 1e6, 1e9
 BEGUN_BYTES = 200_000  # more than the requests of a start

@@ -17,7 +17,7 @@ import tempfile
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from comparison import ROOT, build, report
+from bench.compare.comparison import ROOT, build, report
 
 Turn = tuple[float, float]  # bytes per second, CPU seconds per GB
 

@@ -30,17 +30,17 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from brokers import Broker, KafkaSetup, Topic, kafka_brokers, use_kafka_version
-from comparison import OTHER, add_brief_argument, build_program, machine_cpu, note
-from copies import FRANZ_GO, MB, add_common_arguments, franz_go, measure, programs
-from delay_line import DelayLine, delay_line, far_address, small_buffers_environment, what_is_missing
-from far_copiers import KERNEL_TUNED, Contender, Route, contender
-from far_partitions import measure_memory, measure_verify, memory_figures, verify_figures
-from figures import Figures, in_turn
-from json_batches import json_batches
-from kafka_cluster import kafka_script
-from mirror_maker import mirror_maker_classpath
-from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from bench.compare.brokers import Broker, KafkaSetup, Topic, kafka_brokers, use_kafka_version
+from bench.compare.comparison import OTHER, add_brief_argument, build_program, machine_cpu, note
+from bench.compare.copies import FRANZ_GO, MB, add_common_arguments, franz_go, measure, programs
+from bench.compare.far_copiers import KERNEL_TUNED, Contender, Route, contender
+from bench.compare.far_partitions import measure_memory, measure_verify, memory_figures, verify_figures
+from bench.compare.figures import Figures, in_turn
+from bench.compare.json_batches import json_batches
+from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from tests.kafka.kafka_cluster import kafka_script
+from tests.kafka.mirror_maker import mirror_maker_classpath
+from tests.support.delay_line import DelayLine, delay_line, far_address, small_buffers_environment, what_is_missing
 
 DEFAULT_HOST, TUNED_HOST, LEAD_HOST = 2, 3, 4
 DEFAULT_BUFFER = 102_400

@@ -12,12 +12,12 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from brokers import LOCAL, Broker, Topic, unique
-from copies import Copy, franz_go_command, mirror_command, running, target_topic
-from delay_line import DelayLine, ProcessTraffic
-from harness import write_config
-from ports import free_port_range
-from warm_mirror_maker import WarmMirrorMaker
+from bench.compare.brokers import LOCAL, Broker, Topic, unique
+from bench.compare.copies import Copy, franz_go_command, mirror_command, running, target_topic
+from bench.compare.warm_mirror_maker import WarmMirrorMaker
+from tests.kafka.harness import write_config
+from tests.support.delay_line import DelayLine, ProcessTraffic
+from tests.support.ports import free_port_range
 
 KERNEL_TUNED = -1
 

@@ -9,13 +9,13 @@ import subprocess
 import time
 from collections.abc import Sequence
 
-from brokers import Broker, Topic, lead_broker, unique
-from comparison import note, run_measured
-from copies import programs, running
-from delay_line import DelayLine, far_address
-from figures import Figures
-from json_batches import json_batches
-from program_runs import program
+from bench.compare.brokers import Broker, Topic, lead_broker, unique
+from bench.compare.comparison import note, run_measured
+from bench.compare.copies import programs, running
+from bench.compare.figures import Figures
+from bench.compare.json_batches import json_batches
+from tests.support.delay_line import DelayLine, far_address
+from tests.support.program_runs import program
 
 VERIFY_PARTITIONS, PARTITION_BYTES = 1000, 10_000
 COPY_SECONDS_MAX = 120

@@ -4,7 +4,7 @@ import statistics
 from collections.abc import Sequence
 from typing import TypeVar
 
-from comparison import note, report
+from bench.compare.comparison import note, report
 
 Item = TypeVar("Item")
 

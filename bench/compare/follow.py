@@ -25,10 +25,23 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from comparison import OTHER, ROOT, add_brief_argument, build, build_program, machine_cpu, memory_mib, note, process_cpu, report, run_measured, settle
-from harness import program
-from kafka_cluster import KafkaCluster, wait_until
-from log_files import directory_bytes
+from bench.compare.comparison import (
+    OTHER,
+    ROOT,
+    add_brief_argument,
+    build,
+    build_program,
+    machine_cpu,
+    memory_mib,
+    note,
+    process_cpu,
+    report,
+    run_measured,
+    settle,
+)
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.log_files import directory_bytes
+from tests.support.program_runs import program, wait_until
 
 HEAD = ["follower", "MB/s", "range", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "machine CPU-s/GB", "seconds", "peak RSS MiB"]
 TOPIC = "compare"

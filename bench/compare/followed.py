@@ -8,8 +8,8 @@ import time
 from collections.abc import Sequence
 from typing import Any, Self
 
-from comparison import process_cpu
-from harness import program
+from bench.compare.comparison import process_cpu
+from tests.support.program_runs import program
 
 TAIL_BYTES = 64 << 10  # of the output: reading all of it each time would disturb the measurement
 

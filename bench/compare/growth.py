@@ -15,11 +15,10 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from comparison import build_program, keep, memory_mib, process_cpu, report, run_measured
-from follow import peak_rss_mib
-from followed import Followed
-from harness import program
-from program_runs import Slipstream, wait_until
+from bench.compare.comparison import build_program, keep, memory_mib, process_cpu, report, run_measured
+from bench.compare.follow import peak_rss_mib
+from bench.compare.followed import Followed
+from tests.support.program_runs import Slipstream, program, wait_until
 
 HEAD = ["what grows", "command", "CPU-s, small", "CPU-s, large", "factor", "MiB, small", "MiB, large"]
 OFFSET_COMMIT = 8

@@ -14,10 +14,10 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from append_delays import append_delays, newest_log, percentile
-from comparison import add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
-from harness import program
-from kafka_cluster import Driver, KafkaCluster, wait_until
+from bench.compare.append_delays import append_delays, newest_log, percentile
+from bench.compare.comparison import add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
+from tests.kafka.kafka_cluster import Driver, KafkaCluster
+from tests.support.program_runs import program, wait_until
 
 HEAD = ["follower", "idle", "leader, % of a core", "follower, % of a core", "median delay, ms", "p99, ms", "batches"]
 BUSY, IDLE = "busy", "idle"

@@ -4,8 +4,9 @@ import pathlib
 import signal
 import subprocess
 
-from harness import program, write_config
-from kafka_cluster import KafkaCluster, wait_until
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.program_runs import program, wait_until
 
 
 class Joined:

@@ -8,9 +8,9 @@ import struct
 import time
 from collections.abc import Iterator, Sequence
 
-from brokers import Broker, unique
-from kafka_wire import varint
-from log_files import BATCH_HEADER, BATCH_OVERHEAD, batches, read_log
+from bench.compare.brokers import Broker, unique
+from tests.support.kafka_wire import varint
+from tests.support.log_files import BATCH_HEADER, BATCH_OVERHEAD, batches, read_log
 
 EVENTS = 20_000  # 4 MB: more than a mirror joins into one batch, so a codec never sees an event twice
 CRC_END = 21

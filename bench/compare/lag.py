@@ -12,11 +12,12 @@ import shutil
 import tempfile
 import time
 
-from append_delays import append_delays, newest_log, percentile
-from comparison import build_program, keep, note, report
-from followed import Followed
-from kafka_cluster import KafkaCluster, wait_until
-from log_files import directory_bytes
+from bench.compare.append_delays import append_delays, newest_log, percentile
+from bench.compare.comparison import build_program, keep, note, report
+from bench.compare.followed import Followed
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.log_files import directory_bytes
+from tests.support.program_runs import wait_until
 
 HEAD = ["beside", "held back by", "median delay, ms", "p99, ms", "batches", "copied, MB/s"]
 STEADY, BACKLOG = "steady", "backlog"

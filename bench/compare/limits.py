@@ -5,21 +5,28 @@ bounds if that client's p99 stays below twice its usual one or below 20 ms, and 
 """
 
 import argparse
-import importlib
 import os
-import sys
 import time
-from typing import Any
 
-from client_delays import another_client
-from comparison import ROOT, build_program, keep, report
-from costly_requests import COSTLY, PASSWORD, USER, Costly
+from bench.compare.client_delays import another_client
+from bench.compare.comparison import build_program, keep, report
+from tests.limits.brokers import JoinLimitsTestCase, LeadLimitsTestCase
+from tests.support.costly_requests import COSTLY, PASSWORD, USER, Costly
+from tests.support.limits_checks import LimitsChecks
 
 HEAD = ["request", "p99 alone, ms", "p99 beside it, ms", "slowest response, ms", "within bounds"]
 
 
-def measure(case: Any, row: Costly, seconds: float) -> list[str]:  # noqa: ANN401
-    """`case`: a test case with LimitsChecks, whose broker runs."""
+class OnLead(LimitsChecks, LeadLimitsTestCase):
+    pass
+
+
+class OnJoin(LimitsChecks, JoinLimitsTestCase):
+    pass
+
+
+def measure(case: OnLead | OnJoin, row: Costly, seconds: float) -> list[str]:
+    """REQUIRES: the broker of `case` runs."""
     frames = case.prepare(row)
     client = (case.address(row.logs_in), case.topic, (USER, PASSWORD) if row.logs_in else ())
     with another_client(*client) as other:
@@ -42,9 +49,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def main(options: argparse.Namespace) -> None:
     build_program("build", *["test"] * options.join)
-    sys.path.append(str(ROOT / "tests" / "limits"))
-    module, name = ("test_join_limits", "JoinLimitsTest") if options.join else ("test_limits", "LimitsTest")
-    case = getattr(importlib.import_module(module), name)()  # the tests know how to start the broker
+    case = OnJoin() if options.join else OnLead()
     rows: list[list[str]] = []
     try:
         case.setUpClass()

@@ -15,11 +15,11 @@ import sys
 import tempfile
 import time
 
-from comparison import build_program, report
-from disks import Disk, what_is_missing
-from followed import Followed
-from harness import program
-from kafka_cluster import KafkaCluster, wait_until
+from bench.compare.comparison import build_program, report
+from bench.compare.followed import Followed
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.disks import Disk, what_is_missing
+from tests.support.program_runs import program, wait_until
 
 HEAD = ["step", "seconds", "CPU-seconds"]
 TOPIC = "many"

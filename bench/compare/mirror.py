@@ -25,14 +25,15 @@ import time
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-import copies
-from brokers import LOCAL, Broker, Topic, use_kafka_version
-from comparison import IS_TRIAL, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
-from follow import GB, PARTITIONS, peak_rss_mib
-from harness import program, write_config
-from kafka_cluster import KafkaCluster, wait_until
-from log_files import directory_bytes
-from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from bench.compare import copies
+from bench.compare.brokers import LOCAL, Broker, Topic, use_kafka_version
+from bench.compare.comparison import IS_TRIAL, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
+from bench.compare.follow import GB, PARTITIONS, peak_rss_mib
+from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.log_files import directory_bytes
+from tests.support.program_runs import program, wait_until
 
 HEAD = ["mirror", "batches", "MB/s", "CPU-s/GB", "target broker CPU-s/GB", "peak RSS MiB"]
 TOPICS = {"large": "100 KB", "single": "one record", "unjoined": "100 records"}

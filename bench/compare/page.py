@@ -17,9 +17,9 @@ import sys
 import time
 from collections.abc import Mapping
 
-from comparison import ROOT, note, table
-from page_sections import RUNS, SECTIONS, Results
-from page_text import read_section, with_section
+from bench.compare.comparison import ROOT, note, table
+from bench.compare.page_sections import RUNS, SECTIONS, Results
+from bench.compare.page_text import read_section, with_section
 
 PAGE = ROOT / "docs" / "develop" / "performance.md"
 WORK = ROOT / "build" / "compare"

@@ -4,11 +4,10 @@ import functools
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from copies import FRANZ_GO
-from follow import KAFKA, LOOP
-from warm_mirror_maker import MIRROR_MAKER
-
-from mirror import LINK, MIRROR, REPLICATION, TOPICS
+from bench.compare.copies import FRANZ_GO
+from bench.compare.follow import KAFKA, LOOP
+from bench.compare.mirror import LINK, MIRROR, REPLICATION, TOPICS
+from bench.compare.warm_mirror_maker import MIRROR_MAKER
 
 
 class Run(NamedTuple):

@@ -16,20 +16,17 @@ import pathlib
 import shlex
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Sequence
 
-from brokers import Broker, KafkaSetup, kafka_brokers, lead_broker, use_kafka_version
-from comparison import ROOT, build, build_program, memory_mib, note, process_cpu, run_measured, settle
-from copies import GB, MB, add_common_arguments, mirror_command, programs, running, target_topic
-from figures import Figures, in_turn
-from json_batches import json_batches
-from program_runs import program, wait_until
-
-sys.path.insert(0, str(ROOT / "tests" / "backup"))
-from s3_server import S3Server
+from bench.compare.brokers import Broker, KafkaSetup, kafka_brokers, lead_broker, use_kafka_version
+from bench.compare.comparison import ROOT, build, build_program, memory_mib, note, process_cpu, run_measured, settle
+from bench.compare.copies import GB, MB, add_common_arguments, mirror_command, programs, running, target_topic
+from bench.compare.figures import Figures, in_turn
+from bench.compare.json_batches import json_batches
+from tests.backup.s3_server import S3Server
+from tests.support.program_runs import program, wait_until
 
 CASES = ("cluster", "ranges", "week")
 PARTITIONS, BATCH_BYTES = 8, 100_000

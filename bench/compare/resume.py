@@ -10,9 +10,10 @@ import pathlib
 import tempfile
 import time
 
-from comparison import build_program, keep, note, report, run_measured
-from harness import program
-from kafka_cluster import KafkaCluster, free_port_range
+from bench.compare.comparison import build_program, keep, note, report, run_measured
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support.ports import free_port_range
+from tests.support.program_runs import program
 
 HEAD = ["mirror", "seconds", "CPU-seconds", "fetched from the source, bytes", "from the target"]
 PARTITIONS_PER_TOPIC = 1000  # a controller refuses requests for 10,000

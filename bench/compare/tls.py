@@ -19,13 +19,26 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import NamedTuple
 
-from brokers import Broker, Login, Topic, lead_broker, unique, use_kafka_version
-from comparison import build_program, process_cpu, run_measured, settle
-from copies import FRANZ_GO, GB, MB, Copy, add_common_arguments, bytes_at, franz_go_command, measure, mirror_command, programs, running, target_topic
-from figures import Figures, in_turn
-from json_batches import json_batches
-from program_runs import make_certificates
-from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from bench.compare.brokers import Broker, Login, Topic, lead_broker, unique, use_kafka_version
+from bench.compare.comparison import build_program, process_cpu, run_measured, settle
+from bench.compare.copies import (
+    FRANZ_GO,
+    GB,
+    MB,
+    Copy,
+    add_common_arguments,
+    bytes_at,
+    franz_go_command,
+    measure,
+    mirror_command,
+    programs,
+    running,
+    target_topic,
+)
+from bench.compare.figures import Figures, in_turn
+from bench.compare.json_batches import json_batches
+from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from tests.support.program_runs import make_certificates
 
 CASES = {"sasl-ssl": "SASL_SSL", "plaintext": "plaintext"}
 PARTITIONS = 8

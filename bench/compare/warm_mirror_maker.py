@@ -10,11 +10,11 @@ import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from brokers import Broker, Topic, unique
-from comparison import IS_TRIAL, note, process_cpu
-from copies import Copy, bytes_at
-from mirror_maker import HERE, VERSION, MirrorMaker, java_command
-from program_runs import wait_until
+from bench.compare.brokers import Broker, Topic, unique
+from bench.compare.comparison import IS_TRIAL, note, process_cpu
+from bench.compare.copies import Copy, bytes_at
+from tests.kafka.mirror_maker import HERE, VERSION, MirrorMaker, java_command
+from tests.support.program_runs import wait_until
 
 MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
 LASTING_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads"  # compiler threads never end

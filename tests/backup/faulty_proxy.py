@@ -10,7 +10,7 @@ import socket
 import ssl
 import threading
 
-from s3_server import S3Server, authorization
+from tests.backup.s3_server import S3Server, authorization
 
 FAULTS = ("slow_down", "internal_error", "lost_response", "short_body")
 

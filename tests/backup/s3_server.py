@@ -1,4 +1,4 @@
-"""A real S3 server on loopback: s3proxy from Maven, with its objects in a directory. Running this file installs it.
+"""A real S3 server on loopback: s3proxy from Maven, with its objects in a directory. Running this module installs it.
 
 Unlike S3, it lists an upload that still runs, as KEY-UUID.
 """
@@ -17,15 +17,14 @@ import tempfile
 import time
 import urllib.parse
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import ROOT, wait_until
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parent / "kafka")]
-
-from kafka_cluster import free_port_range  # noqa: E402
-from program_runs import wait_until  # noqa: E402
-
 KEY_ID, SECRET, REGION = "slipstream-test", "slipstream-test-secret", "us-east-1"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream"
 UPLOAD = re.compile(r".+-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")  # the server's name for a file that it still writes
+STORE_TESTS = os.environ.get("SLIPSTREAM_BACKUP_TESTS", ROOT / "build" / "release" / "backup_tests")
 
 
 def install() -> pathlib.Path:

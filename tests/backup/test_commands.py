@@ -4,24 +4,18 @@ import contextlib
 import gzip
 import json
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 import time
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "situations"))
-
-from leader_backups import LeaderBackupTestCase
-
-# isort: split
-from clusters import id_of
-from log_files import read_log
-from messages import FETCH
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, wait_until
-from proxy import Proxy
-from records import log, old_message, split
+from tests.situations.clusters import id_of
+from tests.support.leader_backups import LeaderBackupTestCase
+from tests.support.letter_logs import log, old_message, split
+from tests.support.log_files import read_log
+from tests.support.messages import FETCH
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from tests.support.proxy import Proxy
 
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state")
 

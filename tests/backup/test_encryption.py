@@ -10,17 +10,16 @@ import shutil
 import signal
 import subprocess
 
-from test_restore_to_cluster import RestoreTestCase, numbered
-
-# isort: split
-import sealed_backup
-from client import values_in
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
-from kafka_wire import crc32c
-from log_files import read_log
-from program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, program, wait_until
+
+from tests.support import sealed_backup
+from tests.support.client import values_in
+from tests.support.kafka_wire import crc32c
+from tests.support.leader_backups import RestoreTestCase, numbered
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, program, wait_until
 
 KEY, TOPIC, GROUP = "canary-key-of-the-backup", "canary-orders", "canary-billing"
 

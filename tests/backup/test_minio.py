@@ -9,12 +9,9 @@ import shutil
 import subprocess
 import unittest
 
-from s3_server import CACHE, KEY_ID, SECRET, S3Server
-from test_restore_to_cluster import RestoreTestCase, numbered
-from test_stores import PROGRAM
-
-# isort: split
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
+from tests.backup.s3_server import CACHE, KEY_ID, SECRET, STORE_TESTS, S3Server
+from tests.support.leader_backups import RestoreTestCase, numbered
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
 
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 LOCK = (b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>"
@@ -86,5 +83,5 @@ class MinioTest(RestoreTestCase):
 
     def test_the_contract_of_stores_holds(self):
         self.server.create_bucket("plain")
-        run = self.check(0, "--gtest_filter=StoreContract.*", command=PROGRAM, prefix=["env", "SLIPSTREAM_TEST_STORE=s3://plain/contract"])
+        run = self.check(0, "--gtest_filter=StoreContract.*", command=STORE_TESTS, prefix=["env", "SLIPSTREAM_TEST_STORE=s3://plain/contract"])
         self.assertRegex(run.stdout, r"PASSED  \] [1-9]")

@@ -5,10 +5,8 @@ import os
 import shutil
 import unittest
 
-from leader_backups import LeaderBackupTestCase
-
-# isort: split
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, program
+from tests.support.leader_backups import LeaderBackupTestCase
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, program
 
 NOBODY = 65534
 ENDPOINT = ("--endpoint", "http://127.0.0.1:1")

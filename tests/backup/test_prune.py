@@ -5,10 +5,8 @@ import json
 import shutil
 import urllib.request
 
-from leader_backups import LeaderBackupTestCase
-
-# isort: split
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, wait_until
+from tests.support.leader_backups import LeaderBackupTestCase
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, wait_until
 
 
 def earlier(value, ms):

@@ -4,23 +4,15 @@ import contextlib
 import gzip
 import json
 import os
-import pathlib
-import sys
 import time
 import unittest.mock
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "sabotage"))
-
-from test_damage import DAMAGES
-from test_restore_to_cluster import RestoreTestCase, numbered
-
-# isort: split
-import folders  # noqa: F401 (it lets `sites` find its modules)
-from client import Client
-from kafka_wire import array, int32, string
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
-from sites import ObjectRequest, ObjectStore
+from tests.sabotage.sites import ObjectRequest, ObjectStore
+from tests.support.client import Client
+from tests.support.kafka_wire import array, int32, string
+from tests.support.leader_backups import DAMAGES, RestoreTestCase, numbered
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
 
 DELETE_TOPICS = 20
 

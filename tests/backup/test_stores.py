@@ -4,12 +4,9 @@ import os
 import subprocess
 import unittest
 
-from faulty_proxy import FAULTS, FaultyProxy
-from s3_server import HERE, S3Server
-
-from program_runs import make_certificates  # isort: skip  (s3_server says where it is)
-
-PROGRAM = os.environ.get("SLIPSTREAM_BACKUP_TESTS", HERE.parents[1] / "build" / "release" / "backup_tests")
+from tests.backup.faulty_proxy import FAULTS, FaultyProxy
+from tests.backup.s3_server import STORE_TESTS, S3Server
+from tests.support.program_runs import make_certificates
 
 
 class StoreTest(unittest.TestCase):
@@ -19,8 +16,8 @@ class StoreTest(unittest.TestCase):
         cls.server.create_bucket("bucket")
 
     def run_contract(self, location, environment, only="*"):
-        return subprocess.run([PROGRAM, f"--gtest_filter=StoreContract.{only}", "--gtest_brief=1"], capture_output=True, text=True, timeout=150,
-                              env={**os.environ, **environment, "SLIPSTREAM_TEST_STORE": location})
+        return subprocess.run([STORE_TESTS, f"--gtest_filter=StoreContract.{only}", "--gtest_brief=1"], capture_output=True, text=True,
+                              timeout=150, env={**os.environ, **environment, "SLIPSTREAM_TEST_STORE": location})
 
     def assert_contract(self, location, environment, only="*"):
         done = self.run_contract(location, environment, only)
@@ -56,7 +53,3 @@ class StoreTest(unittest.TestCase):
         self.assertIn("check the keys from the environment", done.stdout)
         self.assertNotIn("mistyped", done.stdout)
         self.assertIn("create the bucket", self.run_contract("s3://missing/x", self.server.environment(), "AnObject*").stdout)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -3,13 +3,9 @@
 import os
 import re
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-sys.path.append(str(Path(__file__).resolve().parents[1] / "released"))
-from client import Client
-from program_runs import ROOT, ProgramTestCase, program
+from tests.support.client import Client
+from tests.support.program_runs import ROOT, ProgramTestCase, program
 
 BUILD = program().resolve().parent  # has the library too
 

@@ -5,20 +5,20 @@ import pathlib
 import threading
 from collections.abc import Iterable, Iterator
 
-import messages
-import reader
-from clusters import Workspace
-from harness import write_config
-from kafka_cluster import PROXY_HOST, SHORT_LIVED_JVM, KafkaCluster
-from kafka_wire import WireClient, int8, int32, request
-from ledger import Ledger
-from messages import METADATA, TEXT, Codec, Message
-from ports import free_port_range
-from services import Service
-from sites import BROKER_SETTINGS
-from tcp_proxy import TcpProxy
-from watch import Watch
-from wire_client import Client, Refused, errors_in
+from tests.chaos.services import Service
+from tests.chaos.watch import Watch
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import PROXY_HOST, SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.ledger import Ledger
+from tests.sabotage import reader
+from tests.sabotage.sites import BROKER_SETTINGS
+from tests.sabotage.wire_client import Client, Refused, errors_in
+from tests.situations.clusters import Workspace
+from tests.support import messages
+from tests.support.kafka_wire import WireClient, int8, int32, request
+from tests.support.messages import METADATA, TEXT, Codec, Message
+from tests.support.ports import free_port_range
+from tests.support.tcp_proxy import TcpProxy
 
 BROKERS, ADDED_BROKER, LINK_BROKER = (1, 2, 3), 4, 100
 REPLICAS = len(BROKERS)

@@ -8,21 +8,20 @@ import re
 import time
 from collections.abc import Callable, Iterator
 
-import faults
-import judge
-import reader
-from brokers import ADDED_BROKER, BROKERS, REPLICAS, Cluster
-from clusters import Workspace
-from jobs import has_flag
-from links import Link
-from program_runs import EXIT_DIVERGENCE, Slipstream
-from reader import Contents
-from services import Service
-from steps import Operator
-from store import Store
-from watch import Broken, Watch
-from workload import DAY_MS
-from writers import AGING_DAYS, KINDS, USUAL, Applications, kind_of
+from tests.chaos import faults, judge
+from tests.chaos.brokers import ADDED_BROKER, BROKERS, REPLICAS, Cluster
+from tests.chaos.links import Link
+from tests.chaos.services import Service
+from tests.chaos.steps import Operator
+from tests.chaos.store import Store
+from tests.chaos.watch import Broken, Watch
+from tests.chaos.writers import AGING_DAYS, KINDS, USUAL, Applications, kind_of
+from tests.sabotage import reader
+from tests.sabotage.jobs import has_flag
+from tests.sabotage.reader import Contents
+from tests.sabotage.workload import DAY_MS
+from tests.situations.clusters import Workspace
+from tests.support.program_runs import EXIT_DIVERGENCE, Slipstream
 
 MIRRORED, RESTORED = "mirrored.", "restored."  # prefixes in west, where the link's copies have their own names
 KILLS_KAFKA_FROM_SECONDS = 60  # of faults

@@ -10,12 +10,12 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from brokers import BROKERS, LINK_BROKER, Cluster
-from faulty_proxy import FAULTS as STORE_FAULTS
-from services import Service
-from store import Store
-from tcp_proxy import TcpProxy
-from watch import PASSING, Watch
+from tests.backup.faulty_proxy import FAULTS as STORE_FAULTS
+from tests.chaos.brokers import BROKERS, LINK_BROKER, Cluster
+from tests.chaos.services import Service
+from tests.chaos.store import Store
+from tests.chaos.watch import PASSING, Watch
+from tests.support.tcp_proxy import TcpProxy
 
 STOPS = {"killed": signal.SIGKILL, "stopped": signal.SIGTERM}
 lasting = contextlib.contextmanager

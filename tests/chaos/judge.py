@@ -8,12 +8,12 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Protocol
 
-import reader
-from brokers import LINK_BROKER, REPLICAS, Cluster
-from messages import Message
-from reader import Contents, Record, Topic
-from wire_client import LATEST
-from writers import Writer, kind_of
+from tests.chaos.brokers import LINK_BROKER, REPLICAS, Cluster
+from tests.chaos.writers import Writer, kind_of
+from tests.sabotage import reader
+from tests.sabotage.reader import Contents, Record, Topic
+from tests.sabotage.wire_client import LATEST
+from tests.support.messages import Message
 
 LOSES_RECORDS = ("users", "aging", "fleeting")  # kinds of topics. All others keep each record
 SETTINGS = ("cleanup.policy", "retention.ms", "retention.bytes", "max.message.bytes", "segment.ms", "min.insync.replicas")

@@ -6,17 +6,16 @@ import random
 import re
 from collections.abc import Iterable, Iterator
 
-import faults
-import judge
-from brokers import BROKERS, LINK_BROKER, REPLICAS, Cluster
-from clusters import Workspace
-from program_runs import Slipstream
-from reader import Contents, last_values
-from services import Service
-from steps import Operator
-from watch import Watch
-from wire_client import LATEST
-from writers import Applications, kind_of
+from tests.chaos import faults, judge
+from tests.chaos.brokers import BROKERS, LINK_BROKER, REPLICAS, Cluster
+from tests.chaos.services import Service
+from tests.chaos.steps import Operator
+from tests.chaos.watch import Watch
+from tests.chaos.writers import Applications, kind_of
+from tests.sabotage.reader import Contents, last_values
+from tests.sabotage.wire_client import LATEST
+from tests.situations.clusters import Workspace
+from tests.support.program_runs import Slipstream
 
 NO_EXCUSE = re.compile(r"(?!)")
 ABSENCE_SHARE = 0.5  # of the runs of `promote`

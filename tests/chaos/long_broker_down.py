@@ -2,7 +2,6 @@
 
 It prints the seconds until clients can write. Kafka and the link have their default sessions and heartbeats, since those decide the time."""
 
-import paths  # noqa: F401, I001
 
 import contextlib
 import itertools
@@ -11,19 +10,19 @@ import sys
 import time
 from collections.abc import Iterator
 
-import judge
-import reader
-from brokers import JAVA_OPTIONS, LINK_BROKER, REPLICAS
-from clusters import PATIENCE_SECONDS
-from harness import write_config
-from kafka_cluster import KafkaCluster, kafka_script
-from kafka_wire import int16, int32
-from ledger import Ledger
-from messages import Message
-from program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream
-from reader import OFFSETS_TOPIC, Contents, Topic
-from watch import Watch
-from wire_client import INIT_PRODUCER, Client, encode_batch
+from tests.chaos import judge
+from tests.chaos.brokers import JAVA_OPTIONS, LINK_BROKER, REPLICAS
+from tests.chaos.watch import Watch
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import KafkaCluster, kafka_script
+from tests.kafka.ledger import Ledger
+from tests.sabotage import reader
+from tests.sabotage.reader import OFFSETS_TOPIC, Contents, Topic
+from tests.sabotage.wire_client import INIT_PRODUCER, Client, encode_batch
+from tests.situations.clusters import PATIENCE_SECONDS
+from tests.support.kafka_wire import int16, int32
+from tests.support.messages import Message
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream
 
 BROKERS = (2, 3, 4)  # 1 is the controller
 PARTITIONS = 3  # so each broker is the first replica of one

@@ -7,13 +7,13 @@ import traceback
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from brokers import Cluster
-from clusters import Workspace
-from copying import Copying
-from links import Moves
-from steps import Operator
-from watch import Broken, Watch
-from writers import Applications
+from tests.chaos.brokers import Cluster
+from tests.chaos.copying import Copying
+from tests.chaos.links import Moves
+from tests.chaos.steps import Operator
+from tests.chaos.watch import Broken, Watch
+from tests.chaos.writers import Applications
+from tests.situations.clusters import Workspace
 
 STORM_SHARE = 0.4  # of a seed's time. The rest is about what recovery, the moves and the restores take
 SECONDS_PER_STRIKE = 90  # in a seed of three minutes, two runs of a command get two faults each

@@ -10,14 +10,14 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import cast
 
-import reader
-import sealed_backup
-from clusters import Workspace
-from faulty_proxy import FaultyProxy
-from jobs import has_flag
-from s3_server import S3Server
-from sites import ObjectRequest, ObjectStore
-from watch import Broken
+from tests.backup.faulty_proxy import FaultyProxy
+from tests.backup.s3_server import S3Server
+from tests.chaos.watch import Broken
+from tests.sabotage import reader
+from tests.sabotage.jobs import has_flag
+from tests.sabotage.sites import ObjectRequest, ObjectStore
+from tests.situations.clusters import Workspace
+from tests.support import sealed_backup
 
 
 def encrypts(seed: int) -> bool:

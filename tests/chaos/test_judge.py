@@ -1,11 +1,10 @@
 """The judge finds each kind of damage. A judge that found nothing would let every seed pass."""
 
-import paths  # noqa: F401, I001
 import unittest
 
-import judge
-from reader import Contents, Record, Topic
-from writers import Writer
+from tests.chaos import judge
+from tests.chaos.writers import Writer
+from tests.sabotage.reader import Contents, Record, Topic
 
 
 def side(values: str, group: int | None = None, topic: str = "seed1-rows") -> Contents:

@@ -1,10 +1,9 @@
 """One short seed. `run` plays long ones."""
 
-import paths  # noqa: F401, I001
 
-from clusters import PATIENCE_SECONDS
-from program_runs import ProgramTestCase
-from seeds import Options, play
+from tests.chaos.seeds import Options, play
+from tests.situations.clusters import PATIENCE_SECONDS
+from tests.support.program_runs import ProgramTestCase
 
 SEED, SECONDS = 326, 40  # it kills each job and a broker of each cluster, and has brokers down during promote
 

@@ -9,11 +9,11 @@ import threading
 import time
 from collections.abc import Iterable, Iterator
 
-from brokers import BROKERS, Cluster, DirectClient
-from reader import Record
-from watch import PASSING, Watch
-from wire_client import GZIP, LATEST, Transaction, encode_batch
-from workload import DAY_MS, HOUR_MS
+from tests.chaos.brokers import BROKERS, Cluster, DirectClient
+from tests.chaos.watch import PASSING, Watch
+from tests.sabotage.reader import Record
+from tests.sabotage.wire_client import GZIP, LATEST, Transaction, encode_batch
+from tests.sabotage.workload import DAY_MS, HOUR_MS
 
 AGING_DAYS = 9  # the age of the oldest record
 USUAL = {"cleanup.policy": "delete", "retention.ms": 30 * DAY_MS, "max.message.bytes": 1_000_000, "segment.ms": HOUR_MS, "min.insync.replicas": 2}

@@ -2,17 +2,14 @@
 
 import shutil
 import signal
-import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "released"))  # its client needs no JVM
-
-from client import Client, KafkaError, Reader, numbered, only_partition, record_batch
-from kafka_wire import PRODUCE, WireClient, array, data, int8, int16, int32, request, string
-from log_files import read_log
-from ports import free_port_range
-from program import ProgramTest
-from program_runs import wait_until
+from tests.released.program import ProgramTest
+from tests.support.client import Client, KafkaError, Reader, numbered, only_partition, record_batch
+from tests.support.kafka_wire import PRODUCE, WireClient, array, data, int8, int16, int32, request, string
+from tests.support.log_files import read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import wait_until
 
 CREATE_TOPICS, DELETE_TOPICS, ELECT_LEADERS = 19, 20, 43
 RECORDS = range(100)

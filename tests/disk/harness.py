@@ -7,12 +7,10 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))  # for all modules here
-
-from clean_end import end_cleanly_on_signals
-from disks import Disk, ThinDisk, clear_leftovers, what_is_missing  # noqa: F401
-from log_files import copied_end_offset, copied_end_offsets, read_log
-from program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
+from tests.support.clean_end import end_cleanly_on_signals
+from tests.support.disks import Disk, clear_leftovers, what_is_missing
+from tests.support.log_files import copied_end_offset, copied_end_offsets, read_log
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 
 RECOVERY_POINTS, HIGH_WATERMARKS = "recovery-point-offset-checkpoint", "replication-offset-checkpoint"
 CLEAN_MARK = ".kafka_cleanshutdown"
@@ -22,6 +20,7 @@ SMALL_STEPS = {"replica.fetch.response.max.bytes": 100_000, "replica.fetch.max.b
                "replica.fetch.backoff.ms": 50, "metadata.max.age.ms": 500}
 LARGE_STEPS = {"replica.fetch.response.max.bytes": 600_000, "replica.fetch.max.bytes": 400_000}  # so much is bulk
 NO_SPACE = "No space left on device"
+WITHOUT_IO_URING = [sys.executable, "-B", str(pathlib.Path(__file__).resolve().with_name("without_io_uring.py"))]  # a command follows
 
 
 def read_checkpoint(path):

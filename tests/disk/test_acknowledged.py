@@ -8,8 +8,8 @@ import os
 import pathlib
 import random
 
-from harness import EXIT_DONE, DiskTestCase
-from program_runs import program
+from tests.disk.harness import DiskTestCase
+from tests.support.program_runs import EXIT_DONE, program
 
 CUTS = 6
 

@@ -1,18 +1,16 @@
 """What `slipstream doctor` finds on a machine that withholds something."""
 
 import shutil
-import sys
 
-from harness import DiskTestCase
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
-from test_limits import HERE
+from tests.disk.harness import WITHOUT_IO_URING, DiskTestCase
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
 
 
 class DoctorTest(DiskTestCase):
     generate = "t:1:10K"
 
     def test_a_refused_io_uring_is_a_warning(self):
-        run = self.check(EXIT_DONE, "doctor", prefix=[sys.executable, "-B", HERE / "without_io_uring.py"])
+        run = self.check(EXIT_DONE, "doctor", prefix=WITHOUT_IO_URING)
         self.assertRegex(run.stdout, r"(?m)^warning  io_uring: refused \(.*Operation not permitted\).*seccomp.*: allow io_uring_setup")
 
     def test_few_open_files(self):

@@ -2,7 +2,8 @@
 
 import shutil
 
-from harness import EXIT_DONE, DiskTestCase
+from tests.disk.harness import DiskTestCase
+from tests.support.program_runs import EXIT_DONE
 
 
 class DurableCopyTest(DiskTestCase):

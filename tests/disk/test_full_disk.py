@@ -1,6 +1,6 @@
 """A disk without room costs time, not records: what waits for it goes on by itself once there is room again."""
 
-from harness import NO_SPACE, DiskTestCase
+from tests.disk.harness import NO_SPACE, DiskTestCase
 
 LEFT = 4 << 20
 

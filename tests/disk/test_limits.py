@@ -3,12 +3,10 @@ partitions moved away."""
 
 import pathlib
 import shutil
-import sys
 
-from harness import DiskTestCase
+from tests.disk.harness import WITHOUT_IO_URING, DiskTestCase
 
 PARTITIONS = 40
-HERE = pathlib.Path(__file__).resolve().parent
 
 
 class LimitsTest(DiskTestCase):
@@ -48,7 +46,7 @@ class LimitsTest(DiskTestCase):
                 self.verify(copy)
 
     def test_without_io_uring_the_copy_is_the_same(self):
-        refused = [sys.executable, "-B", str(HERE / "without_io_uring.py")]
+        refused = WITHOUT_IO_URING
         for prefix, rings in (((), True), (refused, False)):
             for properties in ({}, {"log.flush.mode": "durable"}, {"log.write.mode": "direct"}):
                 with self.subTest(rings=rings, **properties):

@@ -1,14 +1,9 @@
 """A source and a target for each test, and the commands that move records between them."""
 
-import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "mirror"))
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from program_runs import EXIT_DONE, program
+from tests.support.program_runs import EXIT_DONE, program
+from tests.support.two_leaders import TwoLeadersTestCase
 
 
 class MoveTestCase(TwoLeadersTestCase):

@@ -8,7 +8,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from messages import (
+from tests.support.messages import (
     CHANGE_SETTINGS,
     CREATE_TOPICS,
     DESCRIBE_SETTINGS,
@@ -20,8 +20,8 @@ from messages import (
     Message,
     partitions_of,
 )
-from proxy import Call, Proxy, Rules
-from troubles import POLICY_VIOLATION, check_logins, rebuild_batches, refuse_writes
+from tests.support.proxy import Call, Proxy, Rules
+from tests.support.troubles import POLICY_VIOLATION, check_logins, rebuild_batches, refuse_writes
 
 INVALID_CONFIG, UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_COMPRESSION_TYPE = 40, 43, 76
 GROUP_ID_NOT_FOUND, THROTTLING_QUOTA_EXCEEDED = 69, 89
@@ -88,7 +88,7 @@ def act_as_warpstream(proxy: Proxy, policy_of: Callable[[str], str]) -> None:
 
 
 def act_as_warpstream_source(proxy: Proxy) -> None:
-    """Its records must be those of records.py."""
+    """Its records must be those of support/letter_logs.py."""
     proxy.lacks = {CHANGE_SETTINGS, EPOCH_END, LOG_DIRS}
     proxy.rules = rebuild_batches()
 

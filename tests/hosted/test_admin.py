@@ -1,11 +1,9 @@
 """Admin requests to targets with quotas, limits and other habits than Kafka's."""
 
-from moves import MoveTestCase
-
-# isort: split
-from messages import ADD_PARTITIONS, OFFSET_FETCH
-from program_runs import EXIT_DONE
-from stand_ins import MutationQuota, act_as_kfake, act_as_tansu
+from tests.hosted.moves import MoveTestCase
+from tests.hosted.stand_ins import MutationQuota, act_as_kfake, act_as_tansu
+from tests.support.messages import ADD_PARTITIONS, OFFSET_FETCH
+from tests.support.program_runs import EXIT_DONE
 
 
 class GroupsTest(MoveTestCase):

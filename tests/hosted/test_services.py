@@ -3,13 +3,8 @@ logins and rebuilt batches, for all commands that read."""
 
 import signal
 
-from moves import MoveTestCase
-
-# isort: split
-from clusters import produce
-from messages import REPLACE_SETTINGS
-from program_runs import EXIT_DONE, EXIT_RUNTIME
-from stand_ins import (
+from tests.hosted.moves import MoveTestCase
+from tests.hosted.stand_ins import (
     GZIP,
     NO_CODEC,
     EventHubs,
@@ -20,6 +15,9 @@ from stand_ins import (
     act_as_warpstream,
     act_as_warpstream_source,
 )
+from tests.situations.clusters import produce
+from tests.support.messages import REPLACE_SETTINGS
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 
 NINETY_DAYS, CENTURY = "7776000000", "3153600000000"
 LINES = [f"{number:>1000}" for number in range(3000)]

@@ -1,10 +1,8 @@
 """Token endpoints that differ from the usual ones. All commands log in by the same code."""
 
-from moves import MoveTestCase
-
-# isort: split
-from program_runs import EXIT_DONE, EXIT_USAGE
-from stand_ins import token_server
+from tests.hosted.moves import MoveTestCase
+from tests.hosted.stand_ins import token_server
+from tests.support.program_runs import EXIT_DONE, EXIT_USAGE
 
 
 class TokenServerTest(MoveTestCase):

@@ -3,14 +3,10 @@
 import fcntl
 import json
 import os
-import pathlib
 import select
 import signal
 import subprocess
-import sys
 import time
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))  # for all modules here
 
 
 class Browser:

@@ -6,8 +6,8 @@ import struct
 import tempfile
 import urllib.request
 
-from browser import Browser
-from program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, wait_until
+from tests.http.browser import Browser
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, wait_until
 
 
 def delete_records(address, topic, partition, before):

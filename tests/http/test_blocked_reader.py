@@ -5,9 +5,8 @@ import signal
 import subprocess
 import time
 
-import browser  # noqa: F401  it adds tests/support to the path
-from log_files import copied_end_offset
-from program_runs import EXIT_DONE, ProgramTestCase, program, wait_until
+from tests.support.log_files import copied_end_offset
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, program, wait_until
 
 
 class FullPipe:

@@ -3,8 +3,7 @@
 import json
 import socket
 
-import browser  # noqa: F401  it adds tests/support to the path
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, ProgramTestCase
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, ProgramTestCase
 
 
 class LogLinesTest(ProgramTestCase):

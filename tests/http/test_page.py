@@ -5,8 +5,8 @@ import json
 import threading
 from pathlib import Path
 
-from browser import Browser
-from program_runs import ProgramTestCase, wait_until
+from tests.http.browser import Browser
+from tests.support.program_runs import ProgramTestCase, wait_until
 
 PAGE = Path(__file__).resolve().parents[2] / "tool" / "http" / "page.html"
 REASON = "the target responds TOPIC_AUTHORIZATION_FAILED <b>not bold</b>"

@@ -1,14 +1,10 @@
 """/healthz and /readyz of the commands that copy, while their source comes and goes."""
 
-import pathlib
-import sys
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from ports import free_port_range
-from probes import probe
-from program_runs import EXIT_DONE, ProgramTestCase, wait_until
+from tests.support.ports import free_port_range
+from tests.support.probes import probe
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
 
 
 class ProbeTest(ProgramTestCase):

@@ -7,8 +7,7 @@ import re
 import subprocess
 import termios
 
-import browser  # noqa: F401  it adds tests/support to the path
-from program_runs import ProgramTestCase, program, wait_until
+from tests.support.program_runs import ProgramTestCase, program, wait_until
 
 ERASE = "\r\x1b[K"
 

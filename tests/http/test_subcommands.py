@@ -8,10 +8,18 @@ import subprocess
 import termios
 import threading
 
-import browser  # noqa: F401  it adds tests/support to the path
-from log_files import batches, copied_end_offset
-from program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, program, wait_until
-from tcp_proxy import TcpProxy
+from tests.support.log_files import batches, copied_end_offset
+from tests.support.program_runs import (
+    EXIT_AUTHENTICATION,
+    EXIT_CANNOT_START,
+    EXIT_DIVERGENCE,
+    EXIT_DONE,
+    EXIT_RUNTIME,
+    ProgramTestCase,
+    program,
+    wait_until,
+)
+from tests.support.tcp_proxy import TcpProxy
 
 
 def catches(pid, number):

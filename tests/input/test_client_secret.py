@@ -3,17 +3,12 @@
 import base64
 import http.server
 import json
-import pathlib
-import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "situations"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from ports import free_port_range
-from program_runs import EXIT_DONE, ProgramTestCase, wait_until
-from proxy import Proxy
-from troubles import check_logins
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
+from tests.support.proxy import Proxy
+from tests.support.troubles import check_logins
 
 
 class TokenHandler(http.server.BaseHTTPRequestHandler):

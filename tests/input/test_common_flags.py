@@ -1,16 +1,12 @@
 """The flags that subcommands have in common, and their help."""
 
 import json
-import pathlib
 import re
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, program
-from with_leaders import WithLeadersTestCase
+from tests.input.with_leaders import WithLeadersTestCase
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, program
 
 FLAGS = ("-b", "--bootstrap-server", "--source", "--target", "--config", "--command-config", "--source-config", "--target-config",
          "-X", "--property", "-t", "--topic", "--exclude", "--on-gap", "--accept-gaps", "--dry-run", "--format")

@@ -1,14 +1,10 @@
 """What the commands do with mistakes in their input, with a password that changes, and with too little memory."""
 
-import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from ports import free_port_range
-from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
-from with_leaders import WithLeadersTestCase, variables
+from tests.input.with_leaders import WithLeadersTestCase, variables
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
 
 
 class InputTest(WithLeadersTestCase):

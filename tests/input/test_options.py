@@ -1,14 +1,10 @@
 """Each option of follow, mirror and backup works as a flag, in the file and as a variable, and they win in this order."""
 
 import json
-import pathlib
 import re
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from program_runs import EXIT_DONE, EXIT_USAGE
-from with_leaders import WithLeadersTestCase, variables
+from tests.input.with_leaders import WithLeadersTestCase, variables
+from tests.support.program_runs import EXIT_DONE, EXIT_USAGE
 
 # These say where the settings and the clusters are, or stand for another flag.
 NO_SETTINGS = {"--help", "--help-all", "--config", "--property", "--accept-gaps", "--source", "--target", "--source-config",

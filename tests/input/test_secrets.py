@@ -4,15 +4,11 @@ import base64
 import concurrent.futures
 import itertools
 import os
-import pathlib
 import re
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from program_runs import EXIT_USAGE, program
-from with_leaders import WithLeadersTestCase
+from tests.input.with_leaders import WithLeadersTestCase
+from tests.support.program_runs import EXIT_USAGE, program
 
 CANARY = "canary7canary"
 KEY = f"-----BEGIN PRIVATE KEY-----\n{CANARY * 4}\n{CANARY}==\n-----END PRIVATE KEY-----"

@@ -2,16 +2,12 @@
 
 import http.server
 import os
-import pathlib
 import shutil
 import ssl
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, ProgramTestCase, make_certificates
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, ProgramTestCase, make_certificates
 
 
 class StoreWithoutBuckets(http.server.BaseHTTPRequestHandler):

@@ -1,13 +1,9 @@
 """Settings from SLIPSTREAM_* variables."""
 
-import pathlib
 import re
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT
-from with_leaders import WithLeadersTestCase, variables
+from tests.input.with_leaders import WithLeadersTestCase, variables
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT
 
 COMMANDS = ("follow", "mirror", "backup", "consume", "produce")
 

@@ -1,11 +1,7 @@
 """What the tests of this folder share: embedded leaders, and files of settings."""
 
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-
-from program_runs import ProgramTestCase
+from tests.support.program_runs import ProgramTestCase
 
 
 def variables(**values):

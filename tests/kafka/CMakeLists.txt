@@ -36,7 +36,7 @@ slipstream_keep_apart(kafka_cluster kafka_cluster_clients kafka_link kafka_join)
 # Where the brokers' version may matter most, the tests run with the newest.
 slipstream_kafka_test(backup 4.4.0 120)
 slipstream_kafka_test(restore 4.4.0 80)
-slipstream_kafka_test(append 4.4.0 70)
+slipstream_kafka_test(restore_append 4.4.0 70)
 slipstream_kafka_test(backup_damage 4.4.0 60)
 slipstream_kafka_test(backup_rights 4.4.0 25)
 slipstream_kafka_test(backup_troubles 4.4.0 100)

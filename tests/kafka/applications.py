@@ -2,7 +2,9 @@
 
 import copy
 
-from kafka_cluster import SHORT_LIVED_JVM, Driver, fetched_jars, free_port_range, wait_until
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, Driver, fetched_jars
+from tests.support.ports import free_port_range
+from tests.support.program_runs import wait_until
 
 VERSION = "4.3.1"  # a release that has connect-file on Maven Central
 PATIENCE_SECONDS = 180

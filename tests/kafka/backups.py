@@ -1,22 +1,21 @@
 """What the tests of backups share: a bucket on a real S3 server, and reading what a restore has written."""
 
 import json
-import pathlib
 import shutil
 import struct
-import sys
 
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
-from log_files import batches, read_log
-from test_hand_over import format_log_dir
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "backup"))
-
-from faulty_proxy import FaultyProxy  # noqa: F401
-from s3_server import S3Server
+from tests.backup.s3_server import S3Server
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
+from tests.support.log_files import batches, read_log
+from tests.support.program_runs import EXIT_DONE
 
 TRANSACTIONAL, CONTROL = 0x10, 0x20
+CODECS = ("gzip", "snappy", "lz4", "zstd")
+LARGE = {"max.request.size": "11000000", "buffer.memory": "50000000"}
+# What the source's brokers give a topic. Kafka calls the retention a default, although it comes from log.retention.hours.
+OF_BROKERS = {"cleanup.policy": "delete", "delete.retention.ms": "86400000", "min.compaction.lag.ms": "0", "retention.bytes": "-1",
+              "retention.ms": "31536000000"}
 
 
 def with_environment(variables):
@@ -91,3 +90,10 @@ class S3BackupTestCase(BackupTestCase):
     @classmethod
     def start(cls, *args, **options):
         return super().start(*args, **{"prefix": with_environment(cls.s3.environment()), **options})
+
+
+def format_log_dir(cluster, broker, cluster_id):
+    """With the meta.properties of the copy out of the way."""
+    log_dir = cluster.data_dir(broker)
+    (log_dir / "meta.properties").rename(log_dir / "meta.properties.old")
+    kafka_script("run", "kafka.tools.StorageTool", "format", "--cluster-id", cluster_id, "--config", cluster.directory / f"{broker}.properties")

@@ -2,7 +2,7 @@
 
 import shutil
 
-from kafka_cluster import kafka_script
+from tests.kafka.kafka_cluster import kafka_script
 
 CLEAN_MARK = ".kafka_cleanshutdown"
 CHECKPOINTS = ("recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint")

@@ -3,7 +3,7 @@
 import re
 import subprocess
 
-from kafka_cluster import KAFKA
+from tests.kafka.kafka_cluster import KAFKA
 
 # What DumpLogSegments prints of a file it does not accept; it exits 0 all the same.
 DUMP_COMPLAINTS = re.compile(

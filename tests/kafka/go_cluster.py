@@ -5,9 +5,9 @@ import os
 import shutil
 import subprocess
 
-from kafka_cluster import free_port_range, wait_until
-from ledger import Ledger
-from program_runs import ROOT, program
+from tests.kafka.ledger import Ledger
+from tests.support.ports import free_port_range
+from tests.support.program_runs import ROOT, program, wait_until
 
 BROKERS = (1, 2, 3)
 

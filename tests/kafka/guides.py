@@ -3,8 +3,8 @@
 import re
 import shlex
 
-from kafka_cluster import KAFKA
-from program_runs import ROOT, program
+from tests.kafka.kafka_cluster import KAFKA
+from tests.support.program_runs import ROOT, program
 
 # The programs that a guide may call, and how they are run here.
 PROGRAMS = {

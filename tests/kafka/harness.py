@@ -2,12 +2,14 @@
 
 import pathlib
 
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, free_port_range
-from disks import Disk, what_is_missing  # noqa: F401
-from log_files import position_of_batch, read_log
-from program_runs import (
-    EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program)
-from shared_clusters import SharedCluster
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.shared_clusters import SharedCluster
+from tests.support.log_files import position_of_batch, read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import (
+    EXIT_DONE,
+    ProgramTestCase,
+)
 
 # A broker can register again only after its last session has expired, even if it stopped cleanly. Tests that restart brokers wait for that.
 USUAL_SESSIONS = "broker.session.timeout.ms=6000"  # as scripts/kafka sets it

@@ -10,14 +10,11 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))  # for all modules here
-
-from ports import free_port_range
-from program_runs import ROOT, wait_until
-from tcp_proxy import TcpProxy
+from tests.support.ports import free_port_range
+from tests.support.program_runs import ROOT, wait_until
+from tests.support.tcp_proxy import TcpProxy
 
 KAFKA = ROOT / "scripts" / "kafka"
 PROXY_HOST = "127.0.0.2"  # so that a proxy has its broker's port

@@ -17,7 +17,7 @@ import socket
 import subprocess
 import threading
 
-from kafka_cluster import HERE, compiled_classes, java_command, kafka_script
+from tests.kafka.kafka_cluster import HERE, compiled_classes, java_command, kafka_script
 
 LIBRARIES = ("Java", "librdkafka", "franz-go")
 

@@ -8,10 +8,24 @@ import itertools
 import struct
 import time
 
-from kafka_cluster import wait_until
-
-from kafka_wire import CREATE_TOPICS, METADATA, PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint  # isort: skip
-from log_files import batches  # isort: skip
+from tests.support.kafka_wire import (
+    CREATE_TOPICS,
+    METADATA,
+    PRODUCE,
+    WireClient,
+    array,
+    crc32c,
+    data,
+    int8,
+    int16,
+    int32,
+    int64,
+    request,
+    string,
+    varint,
+)
+from tests.support.log_files import batches
+from tests.support.program_runs import wait_until
 
 FETCH, ELECT_LEADERS = 1, 43
 NO_RESPONSE = (OSError, struct.error)

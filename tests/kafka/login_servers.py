@@ -14,8 +14,8 @@ import subprocess
 import threading
 import time
 
-from kafka_cluster import free_port_range
-from program_runs import wait_until
+from tests.support.ports import free_port_range
+from tests.support.program_runs import wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent / "logins"
 SASL_HANDSHAKE, SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED = 17, 36, 58

@@ -7,11 +7,12 @@ import itertools
 import sys
 import time
 
-from guides import code_blocks, with_places
-from harness import EXIT_DONE, LONG_SESSIONS
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, free_port_range
-from lasting_clients import LIBRARIES, HostName, LastingClients, installed_libraries
-from program_runs import ROOT, ProgramTestCase, wait_until
+from tests.kafka.guides import code_blocks, with_places
+from tests.kafka.harness import LONG_SESSIONS
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.lasting_clients import LIBRARIES, HostName, LastingClients, installed_libraries
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ROOT, ProgramTestCase, wait_until
 
 NAME, EAST, WEST = "kafka.test", "127.0.0.2", "127.0.0.3"
 PATIENCE_SECONDS = 180

@@ -7,13 +7,14 @@ import shutil
 import urllib.error
 import urllib.request
 
-from applications import PATIENCE_SECONDS, Applications
-from guides import code_blocks, commands_of, shell_line, with_places
-from harness import EXIT_DONE, LONG_SESSIONS
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, free_port_range
-from program_runs import ProgramTestCase
-from stream_jobs import Flink, Spark
-from test_moves import TRANSLATE, TWO_PARTITIONS, numbers, values, wait
+from tests.kafka.applications import PATIENCE_SECONDS, Applications
+from tests.kafka.guides import code_blocks, commands_of, shell_line, with_places
+from tests.kafka.harness import LONG_SESSIONS
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.moves import TRANSLATE, TWO_PARTITIONS, numbers, values, wait
+from tests.kafka.stream_jobs import Flink, Spark
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 MIRROR, COPY_CHECKPOINT, TRANSLATE_CHECKPOINT, REMOVE_CHECKSUM, TRANSLATE_TEXT, TRANSLATE_WITHOUT_SOURCE = commands_of("move-flink-and-spark.md")
 

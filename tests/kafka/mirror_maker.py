@@ -4,8 +4,8 @@ import json
 import pathlib
 import subprocess
 
-from kafka_cluster import fetched_jars, kafka_script
-from program_runs import ROOT
+from tests.kafka.kafka_cluster import fetched_jars, kafka_script
+from tests.support.program_runs import ROOT
 
 HERE = pathlib.Path(__file__).resolve().parent
 VERSION = "4.3.2"

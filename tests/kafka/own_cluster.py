@@ -1,13 +1,11 @@
 """A test case with a cluster of three brokers of ours."""
 
-import sys
 
-from kafka_cluster import HERE, Driver, free_port_range
-from program_runs import ProgramTestCase, wait_until
-from random_faults import fault_seconds
-
-sys.path.append(str(HERE.parent / "released"))
-from client import Client
+from tests.kafka.kafka_cluster import Driver
+from tests.kafka.random_faults import fault_seconds
+from tests.support.client import Client
+from tests.support.ports import free_port_range
+from tests.support.program_runs import ProgramTestCase, wait_until
 
 ALL = {1, 2, 3}
 

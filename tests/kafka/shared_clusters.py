@@ -8,9 +8,8 @@ import signal
 import sys
 import tempfile
 
-from kafka_cluster import KafkaCluster
-
-import clean_end  # isort: skip  # kafka_cluster has added its folder to the path
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.support import clean_end
 
 _idle = {}  # by their settings
 

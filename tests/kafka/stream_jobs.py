@@ -2,7 +2,7 @@
 
 import socket
 
-from kafka_cluster import SHORT_LIVED_JVM, Driver, fetched_jars
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, Driver, fetched_jars
 
 FLINK_VERSION, SPARK_VERSION = "2.2.0", "4.1.1"
 HOST = "127.0.0.1"

@@ -4,19 +4,14 @@ import datetime
 import re
 import shutil
 
-from backups import S3BackupTestCase
-from dump_log import dump_log_complaints
-from harness import EXIT_CANNOT_START, EXIT_DONE, write_config
-from kafka_cluster import KAFKA, Driver, KafkaCluster, wait_until
+from tests.kafka.backups import CODECS, LARGE, OF_BROKERS, S3BackupTestCase
+from tests.kafka.dump_log import dump_log_complaints
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import KAFKA, Driver, KafkaCluster
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 
 LOCATION = "s3://backups/east"
-CODECS = ("gzip", "snappy", "lz4", "zstd")
 GROUPS = ("readers", "grüne-leser")
-LARGE = {"max.request.size": "11000000", "buffer.memory": "50000000"}
-
-# What the source's brokers give a topic. Kafka calls the retention a default, although it comes from log.retention.hours.
-OF_BROKERS = {"cleanup.policy": "delete", "delete.retention.ms": "86400000", "min.compaction.lag.ms": "0", "retention.bytes": "-1",
-              "retention.ms": "31536000000"}
 
 
 def state_of(driver, topics, prefix=""):

@@ -2,9 +2,9 @@
 
 import json
 
-from harness import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, KafkaTestCase
-from kafka_cluster import wait_until
-from log_files import copied_end_offsets
+from tests.kafka.harness import KafkaTestCase
+from tests.support.log_files import copied_end_offsets
+from tests.support.program_runs import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, wait_until
 
 
 class BackupRightsTest(KafkaTestCase):

@@ -5,10 +5,10 @@ import re
 import time
 from datetime import datetime
 
-from backups import FaultyProxy, S3BackupTestCase, with_environment
-from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP
-from kafka_cluster import wait_until
-from log_files import copied_end_offsets, read_log
+from tests.backup.faulty_proxy import FaultyProxy
+from tests.kafka.backups import S3BackupTestCase, with_environment
+from tests.support.log_files import copied_end_offsets, read_log
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP, wait_until
 
 
 class BackupTroublesTest(S3BackupTestCase):

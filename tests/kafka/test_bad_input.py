@@ -5,9 +5,11 @@ import socket
 import subprocess
 import threading
 
-from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, Disk, KafkaTestCase, program, what_is_missing
-from kafka_cluster import free_port_range, wait_until
-from log_files import directory_bytes
+from tests.kafka.harness import KafkaTestCase
+from tests.support.disks import Disk, what_is_missing
+from tests.support.log_files import directory_bytes
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
 
 IMPATIENT = ("--property", "bootstrap.timeout.ms=1500")  # long enough for the warning after 1 s
 

@@ -4,10 +4,9 @@ import os
 import pathlib
 import subprocess
 
-import kafka_cluster  # noqa: F401  puts tests/support on the path
-from kafka_cluster import KAFKA
-from log_files import batches, read_log
-from program_runs import ProgramTestCase, wait_until
+from tests.kafka.kafka_cluster import KAFKA
+from tests.support.log_files import batches, read_log
+from tests.support.program_runs import ProgramTestCase, wait_until
 
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # by their number in a batch

@@ -4,12 +4,12 @@ import json
 import signal
 import time
 
-from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE
-from kafka_cluster import free_port_range, kafka_script
-from log_files import read_log
-from own_cluster import ALL, OwnClusterTestCase
-from program_runs import ProgramTestCase, wait_until
-from random_faults import fault_chance
+from tests.kafka.kafka_cluster import kafka_script
+from tests.kafka.own_cluster import ALL, OwnClusterTestCase
+from tests.kafka.random_faults import fault_chance
+from tests.support.log_files import read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, ProgramTestCase, wait_until
 
 
 class ClusterTest(OwnClusterTestCase):

@@ -10,12 +10,13 @@ import subprocess
 import threading
 import time
 
-from harness import EXIT_DONE
-from kafka_cluster import KAFKA, free_port_range
-from log_files import read_log
-from own_cluster import ALL, OwnClusterTestCase
-from random_faults import fault_chance
-from tcp_proxy import TcpProxy
+from tests.kafka.kafka_cluster import KAFKA
+from tests.kafka.own_cluster import ALL, OwnClusterTestCase
+from tests.kafka.random_faults import fault_chance
+from tests.support.log_files import read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE
+from tests.support.tcp_proxy import TcpProxy
 
 PATIENT = {"delivery.timeout.ms": 300000, "request.timeout.ms": 5000, "max.block.ms": 300000, "acks": "all", "enable.idempotence": "true"}
 

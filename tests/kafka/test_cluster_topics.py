@@ -2,9 +2,9 @@
 
 import struct
 
-from kafka_cluster import free_port_range
-from kafka_wire import CREATE_TOPICS, METADATA, WireClient, array, int8, int16, int32, request, string
-from program_runs import EXIT_USAGE, ProgramTestCase, wait_until
+from tests.support.kafka_wire import CREATE_TOPICS, METADATA, WireClient, array, int8, int16, int32, request, string
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_USAGE, ProgramTestCase, wait_until
 
 NONE, UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE = 0, 3, 5
 

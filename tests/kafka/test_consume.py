@@ -3,8 +3,9 @@
 import signal
 import subprocess
 
-from harness import EXIT_CANNOT_START, EXIT_DONE, KafkaTestCase, program
-from kafka_cluster import KAFKA
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import KAFKA
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, program
 
 SECONDS = 120
 PARTS = [word for part in ("timestamp", "partition", "offset", "headers", "key") for word in ("--property", f"print.{part}=true")]

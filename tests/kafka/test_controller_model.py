@@ -2,8 +2,9 @@
 
 import subprocess
 
-from harness import KafkaTestCase, program
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.support.program_runs import program
 
 
 class ControllerModelTest(KafkaTestCase):

@@ -5,8 +5,9 @@ import re
 import shlex
 from unittest import mock
 
-from harness import EXIT_DONE, EXIT_RUNTIME, KafkaTestCase
-from kafka_cluster import kafka_script
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import kafka_script
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 

@@ -3,10 +3,10 @@
 import json
 import shutil
 
-from dump_log import dump_log_complaints
-from harness import EXIT_DIVERGENCE, EXIT_DONE, LONG_SESSIONS, KafkaTestCase
-from kafka_cluster import wait_until
-from log_files import batches, read_log
+from tests.kafka.dump_log import dump_log_complaints
+from tests.kafka.harness import LONG_SESSIONS, KafkaTestCase
+from tests.support.log_files import batches, read_log
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 TOPICS = [*(f"t-{codec}" for codec in CODECS), "t-transactions", "t-single", "t-large", "t-compacted", "t-appendtime",

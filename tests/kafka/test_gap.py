@@ -3,9 +3,10 @@
 import re
 import shutil
 
-from broker_files import replace_partitions
-from harness import EXIT_DONE, EXIT_GAP, KafkaTestCase
-from log_files import base_offset, read_log
+from tests.kafka.broker_files import replace_partitions
+from tests.kafka.harness import KafkaTestCase
+from tests.support.log_files import base_offset, read_log
+from tests.support.program_runs import EXIT_DONE, EXIT_GAP
 
 
 class GapTest(KafkaTestCase):

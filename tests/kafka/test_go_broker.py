@@ -6,14 +6,13 @@ import signal
 import subprocess
 import time
 
-from go_cluster import BROKERS, GoCluster, build
-from kafka_cluster import Driver, java_command, kafka_script
-from ledger import FETCH, call, one_record
-from random_faults import fault_chance
-
-from kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string  # isort: skip
-from log_files import read_log  # isort: skip
-from program_runs import ProgramTestCase, wait_until  # isort: skip
+from tests.kafka.go_cluster import BROKERS, GoCluster, build
+from tests.kafka.kafka_cluster import Driver, java_command, kafka_script
+from tests.kafka.ledger import FETCH, call, one_record
+from tests.kafka.random_faults import fault_chance
+from tests.support.kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string
+from tests.support.log_files import read_log
+from tests.support.program_runs import ProgramTestCase, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOPIC, PARTITIONS = "orders", 3

@@ -3,19 +3,14 @@
 import re
 import shutil
 
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
+from tests.kafka.backups import format_log_dir
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
+from tests.support.program_runs import EXIT_DONE
 
 TOPICS = {"h-plain": 3, "h-transactions": 2, "h-trimmed": 1}
 GROUP = "h-readers"
 READ_BEFORE = 1000  # records of h-plain
-
-
-def format_log_dir(cluster, broker, cluster_id):
-    """With the meta.properties of the copy out of the way."""
-    log_dir = cluster.data_dir(broker)
-    (log_dir / "meta.properties").rename(log_dir / "meta.properties.old")
-    kafka_script("run", "kafka.tools.StorageTool", "format", "--cluster-id", cluster_id, "--config", cluster.directory / f"{broker}.properties")
 
 
 def read_as_group(cluster, records):

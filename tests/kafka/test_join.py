@@ -6,58 +6,21 @@ import os
 import re
 import shutil
 import signal
-import socket
 import struct
 import subprocess
 import time
 
-from broker_files import CLEAN_MARK
-from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, USUAL_SESSIONS, KafkaTestCase, write_config
-from kafka_cluster import Driver, kafka_script, wait_until
-from kafka_quorum import KafkaQuorum
-from log_files import read_log
-from notify_socket import NotifySocket
-from program_runs import ProgramTestCase, program
-from random_faults import fault_chance, fault_seconds
+from tests.kafka.broker_files import CLEAN_MARK
+from tests.kafka.harness import write_config
+from tests.kafka.joins import AUTHORIZER, OURS, JoinTestCase, ask, listener_port, text
+from tests.kafka.kafka_cluster import Driver, kafka_script
+from tests.kafka.kafka_quorum import KafkaQuorum
+from tests.kafka.random_faults import fault_chance, fault_seconds
+from tests.support.log_files import read_log
+from tests.support.notify_socket import NotifySocket
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, ProgramTestCase, program, wait_until
 
-OURS = 3
-AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-MANY_SNAPSHOTS = "metadata.log.max.record.bytes.between.snapshots=2000"  # so every start of our broker reads one
 SHORT_SESSIONS = ("broker.session.timeout.ms=4000", "replica.lag.time.max.ms=4000")  # for pauses that are to outlast them
-
-
-def text(word):
-    return struct.pack(">h", len(word)) + word.encode()
-
-
-def ask(port, api, version, body):
-    """Sends a request to this very broker, where tools would choose any. Returns the response, from its correlation id on."""
-    request = struct.pack(">hhi", api, version, 7) + text("test") + body
-    with socket.create_connection(("127.0.0.1", port), timeout=30) as connection:
-        connection.sendall(struct.pack(">i", len(request)) + request)
-        response = connection.makefile("rb")
-        return response.read(struct.unpack(">i", response.read(4))[0])
-
-
-def listener_port(config):
-    return int(re.search(r"listeners=PLAINTEXT://127.0.0.1:(\d+)", config.read_text())[1])
-
-
-class JoinTestCase(KafkaTestCase):
-    brokers = 2
-    properties = (MANY_SNAPSHOTS, USUAL_SESSIONS)
-
-    def config(self, name, node=OURS, **settings):
-        return write_config(self.work, name, f"127.0.0.1:{self.cluster.port}", node, **settings)
-
-    def join(self, config, *args, **options):
-        run = self.start("join", "--config", config, *args, **options)
-        self.addCleanup(lambda: run.running and run.terminate())  # the next test may want its id
-        run.wait_for_output(r"joined cluster \S+ as broker \d")
-        return run
-
-    def isr(self, topic):
-        return [sorted(p["isr"]) for p in self.driver.describe(topic)]
 
 
 class JoinTest(JoinTestCase):

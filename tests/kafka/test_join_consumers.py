@@ -3,9 +3,9 @@
 import os
 import subprocess
 
-from harness import EXIT_DONE, program
-from kafka_cluster import KAFKA, kafka_script, wait_until
-from test_join import OURS, JoinTestCase
+from tests.kafka.joins import OURS, JoinTestCase
+from tests.kafka.kafka_cluster import KAFKA, kafka_script
+from tests.support.program_runs import EXIT_DONE, program, wait_until
 
 TOOLS = "org.apache.kafka.tools"
 SECONDS = 120

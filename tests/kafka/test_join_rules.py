@@ -7,11 +7,26 @@ import struct
 import subprocess
 import time
 
-from harness import EXIT_DONE, USUAL_SESSIONS
-from kafka_cluster import SHORT_LIVED_JVM, kafka_script, wait_until
-from kafka_wire import INCREMENTAL_ALTER_CONFIGS, PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
-from log_files import batches, read_log
-from test_join import AUTHORIZER, OURS, JoinTestCase, listener_port
+from tests.kafka.harness import USUAL_SESSIONS
+from tests.kafka.joins import AUTHORIZER, OURS, JoinTestCase, listener_port
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, kafka_script
+from tests.support.kafka_wire import (
+    INCREMENTAL_ALTER_CONFIGS,
+    PRODUCE,
+    WireClient,
+    array,
+    crc32c,
+    data,
+    int8,
+    int16,
+    int32,
+    int64,
+    request,
+    string,
+    varint,
+)
+from tests.support.log_files import batches, read_log
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 KAFKAS = 1

@@ -2,11 +2,11 @@
 
 import subprocess
 
-from harness import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE
-from kafka_cluster import Driver, free_port_range, kafka_script, wait_until
-from log_files import read_log
-from program_runs import make_certificates, program
-from test_join import MANY_SNAPSHOTS, OURS, JoinTestCase, ask
+from tests.kafka.joins import MANY_SNAPSHOTS, OURS, JoinTestCase, ask
+from tests.kafka.kafka_cluster import Driver, kafka_script
+from tests.support.log_files import read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, make_certificates, program, wait_until
 
 
 class JoinOverTlsTest(JoinTestCase):

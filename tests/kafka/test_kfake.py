@@ -2,13 +2,11 @@
 
 import pathlib
 import subprocess
-import sys
 
-from harness import EXIT_DIVERGENCE, EXIT_DONE, KafkaTestCase, write_config
-from kafka_cluster import HERE, Driver, wait_until
-
-sys.path.insert(0, str(HERE.parent / "released"))
-from client import Client
+from tests.kafka.harness import KafkaTestCase, write_config
+from tests.kafka.kafka_cluster import HERE, Driver
+from tests.support.client import Client
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
 
 PARTITIONS = 3
 CODECS = ("gzip", "snappy", "lz4", "zstd")

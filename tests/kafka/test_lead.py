@@ -2,9 +2,10 @@
 
 import subprocess
 
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import Driver, kafka_script
-from log_files import read_log
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import Driver, kafka_script
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_DONE
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 

@@ -4,9 +4,9 @@ import random
 import re
 import signal
 
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import wait_until
-from log_files import copied_end_offsets
+from tests.kafka.harness import KafkaTestCase
+from tests.support.log_files import copied_end_offsets
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 KILL_SEED = 20240817
 

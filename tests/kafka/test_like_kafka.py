@@ -13,10 +13,12 @@ import subprocess
 import time
 import urllib.request
 
-from harness import EXIT_RUNTIME, USUAL_SESSIONS, Disk, KafkaTestCase, what_is_missing, write_config
-from kafka_cluster import java_command, kafka_script, new_cluster_id, wait_until
-from ledger import Ledger
-from log_files import read_log
+from tests.kafka.harness import USUAL_SESSIONS, KafkaTestCase, write_config
+from tests.kafka.kafka_cluster import java_command, kafka_script, new_cluster_id
+from tests.kafka.ledger import Ledger
+from tests.support.disks import Disk, what_is_missing
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_RUNTIME, wait_until
 
 KINDS = ("kafka", "join")
 PATIENCE, BRIEFLY = 60, 2  # seconds: for what is to happen, and to see that something does not

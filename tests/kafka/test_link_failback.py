@@ -2,22 +2,19 @@
 
 import re
 import shlex
-import sys
 
-from guides import code_blocks, commands_of, shell_line, with_places
-from harness import EXIT_DONE, EXIT_RUNTIME, write_config
-from kafka_cluster import free_port_range, wait_until
-from program_runs import ROOT
-from test_link import OURS
-from test_link_topics import DAY_MS, TopicsTestCase
-
-sys.path.append(str(ROOT / "tests" / "released"))
-from client import Client  # noqa: E402
+from tests.kafka.guides import code_blocks, commands_of, shell_line, with_places
+from tests.kafka.harness import write_config
+from tests.kafka.links import DAY_MS, OURS, TopicsTestCase
+from tests.support.client import Client
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 
 GUIDE = "roll-back-a-wave.md"
 PROPERTIES = code_blocks("migrate-a-cluster.md")[0].replace("node.id=100", "node.id=101").replace("west", "east")
 # A guide with one more command fails here, until the test runs that too.
 LINK_BACK, PROMOTE, VERIFY, DELETE = commands_of(GUIDE)
+
 
 class FailbackTest(TopicsTestCase):
     def begin(self, command):

@@ -1,10 +1,9 @@
 """Where a link's copies lie, which topics of the target it takes over, and several links in one target."""
 
-from harness import EXIT_DONE, EXIT_RUNTIME, write_config
-from kafka_cluster import wait_until
-from kafka_wire import WireClient, array, int8, int16, int32, request, string
-from test_link import CREATE_PARTITIONS, OURS
-from test_link_topics import DAY_MS, TopicsTestCase
+from tests.kafka.harness import write_config
+from tests.kafka.links import CREATE_PARTITIONS, DAY_MS, OURS, TopicsTestCase
+from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 
 OTHER_LINK = 4
 INIT_PRODUCER_ID, UNREGISTER_BROKER = 22, 64

@@ -1,59 +1,21 @@
 """A link between real Kafka clusters: `promote --topic`, its audit, a failback, compacted copies, and the settings after a failover."""
 
-import json
 import re
 import shutil
-import sys
 import time
 import urllib.request
 
-from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, write_config
-from kafka_cluster import free_port_range, kafka_script, wait_until
-from kafka_wire import WireClient, int32, request
-from log_files import read_log
-from program_runs import ROOT
-from test_link import OURS, LinkTestCase
-
-sys.path.append(str(ROOT / "tests" / "released"))
-from client import Client  # noqa: E402
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import kafka_script
+from tests.kafka.links import DAY_MS, OURS, TopicsTestCase
+from tests.support.client import Client
+from tests.support.kafka_wire import WireClient, int32, request
+from tests.support.log_files import read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
 
 NOTES = "slipstream-mirror-promoted"
-DAY_MS = 86_400_000
 UNREGISTER_BROKER, NO_TAGS = 64, b"\0"
-
-
-class TopicsTestCase(LinkTestCase):
-    """The target deletes and compacts at once, the source never."""
-
-    properties = ("log.cleaner.backoff.ms=3600000",)
-    target_brokers = 1
-    target_properties = ("log.cleaner.backoff.ms=200", "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0",
-                         "broker.session.timeout.ms=6000")
-
-    def setUp(self):
-        super().setUp()
-        self.target.driver.committed_offsets("any")  # else the link could die while it has partitions of a new __consumer_offsets
-
-    def promote(self, config, *topics, expected=EXIT_DONE, extra=()):
-        return self.check(expected, *self.promote_args(config, *topics), *extra)
-
-    def promote_args(self, config, *topics):
-        return ["mirror", "promote", "--target-config", config, *(word for topic in topics for word in ("--topic", topic))]
-
-    def wait_until_caught_up(self, link, partitions):
-        seen = len(link.stdout)
-        wait_until(lambda: f"{partitions}/{partitions} partitions caught up" in link.stdout[seen:], lambda: f"all records: {link}")
-
-    def status_of(self, link):
-        page = link.wait_for_output(r"status on http://(\S+)/")[1]
-        with urllib.request.urlopen(f"http://{page}/status", timeout=30) as response:
-            return json.load(response)
-
-    def states_of(self, link):
-        return {partition["partition"].rpartition("-")[0]: partition["state"] for partition in self.status_of(link)["partition_states"]}
-
-    def assert_promoted(self, topic):
-        wait_until(lambda: all(p["replicas"] == [1] for p in self.target.driver.describe(topic)), f"{topic} without the link's broker")
 
 
 class PromoteByTopicTest(TopicsTestCase):

@@ -3,10 +3,10 @@
 import random
 import signal
 
-from dump_log import dump_log_complaints
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import wait_until
-from log_files import copied_end_offsets, directory_bytes
+from tests.kafka.dump_log import dump_log_complaints
+from tests.kafka.harness import KafkaTestCase
+from tests.support.log_files import copied_end_offsets, directory_bytes
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 KILL_SEED = 20261130
 PARTITIONS = 3

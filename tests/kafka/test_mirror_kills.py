@@ -1,10 +1,8 @@
 """A mirror between two clusters that have a broker down. tests/chaos has the random faults."""
 
-import unittest
 
-from harness import EXIT_DONE
-from program_runs import wait_until
-from test_mirror import MirrorTestCase
+from tests.kafka.mirrors import MirrorTestCase
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 
 class MirrorWithBrokerDownTest(MirrorTestCase):
@@ -44,7 +42,3 @@ class MirrorWithBrokerDownTest(MirrorTestCase):
         wait_until(lambda: self.target.driver.end_offsets("stuck") == [100], lambda: str(run), 60)
         self.assertEqual(run.terminate(), EXIT_DONE, str(run))
         self.assert_same_records("stuck")
-
-
-if __name__ == "__main__":
-    unittest.main()

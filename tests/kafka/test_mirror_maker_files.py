@@ -2,12 +2,10 @@
 
 import os
 import re
-import unittest
 
-from harness import EXIT_DONE
-from mirror_maker import MirrorMaker
-from program_runs import wait_until
-from test_mirror import MirrorTestCase
+from tests.kafka.mirror_maker import MirrorMaker
+from tests.kafka.mirrors import MirrorTestCase
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 # So that MirrorMaker 2 runs with single brokers, and is done within seconds.
 QUICK = """
@@ -195,7 +193,3 @@ class MirrorMakerFilesTest(MirrorTestCase):
             mirror_maker.stop()
             mirror_maker.clear(self.target.bootstrap)
             mirror_maker.clear(self.cluster.bootstrap, OWN_TOPICS.pattern)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -3,10 +3,9 @@
 import signal
 import struct
 
-from harness import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
-from kafka_cluster import KafkaCluster
-from program_runs import wait_until
-from test_mirror import MirrorTestCase
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.kafka.mirrors import MirrorTestCase
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
 AUTHORIZER = ("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")
 

@@ -5,20 +5,36 @@ import json
 import signal
 import time
 
-from applications import PATIENCE_SECONDS, Applications
-from guides import code_blocks, commands_of, shell_line, with_places
-from harness import EXIT_DONE, LONG_SESSIONS
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, free_port_range
-from program_runs import ProgramTestCase, wait_until
+from tests.kafka.applications import PATIENCE_SECONDS, Applications
+from tests.kafka.guides import code_blocks, shell_line, with_places
+from tests.kafka.harness import LONG_SESSIONS
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.moves import (
+    DESCRIBE_SCHEMAS,
+    DOCTOR,
+    LINK,
+    MIRROR,
+    MIRROR_APPLICATIONS,
+    MIRROR_THE_REST,
+    PROMOTE_CONNECT,
+    PROMOTE_STREAMS,
+    PROMOTE_THE_REST,
+    RESET_STREAMS,
+    TRANSLATE,
+    TRANSLATE_WITHOUT_SOURCE,
+    TWO_PARTITIONS,
+    VERIFY,
+    VERIFY_STREAMS,
+    numbers,
+    values,
+    wait,
+)
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
-# A guide with one more command fails here, until a test runs that too.
-(DOCTOR, MIRROR, MIRROR_THE_REST, VERIFY,
- LINK, PROMOTE_STREAMS, VERIFY_STREAMS, PROMOTE_CONNECT, PROMOTE_THE_REST) = commands_of("move-from-zookeeper.md")
-MIRROR_APPLICATIONS, RESET_STREAMS, TRANSLATE, TRANSLATE_WITHOUT_SOURCE, DESCRIBE_SCHEMAS = commands_of("move-applications.md")
 LINK_PROPERTIES = code_blocks("migrate-a-cluster.md")[0]
 
 DAY_MS = 86_400_000
-TWO_PARTITIONS = [[1], [1]]
 BOTH = ("log.cleaner.backoff.ms=200", "log.cleaner.dedupe.buffer.size=4194304")
 EAST = (*BOTH, f"log.retention.ms={90 * DAY_MS}", "zookeeper.session.timeout.ms=60000")
 # It keeps records for Kafka's default of 7 days.
@@ -33,23 +49,10 @@ def days_ago(days):
     return int(time.time() * 1000) - days * DAY_MS
 
 
-def numbers(values):
-    """The sequence numbers in values of the Driver, sorted."""
-    return sorted(int(value.split(" record ")[1].split()[0]) for value in values)
-
-
-def values(cluster, topic):
-    return [value for _, _, _, value, _ in cluster.read(topic, "read_committed")]
-
-
 def last_values(cluster, topic):
     """By key, without the keys that are deleted."""
     last = {key: value for _, _, key, value, _ in cluster.read(topic)}
     return {key: value for key, value in last.items() if value is not None}
-
-
-def wait(condition, what):
-    return wait_until(condition, what, PATIENCE_SECONDS, step=0.25)
 
 
 class MoveTest(ProgramTestCase):

@@ -6,11 +6,10 @@ import time
 import urllib.parse
 import urllib.request
 
-from harness import EXIT_AUTHENTICATION, EXIT_DONE, ProgramTestCase
-from kafka_cluster import free_port_range
-from login_servers import AwsKeyServer, MskGate, signed_by_aws
-from program_runs import wait_until
-from secrets_in_memory import memory_for_core_files
+from tests.kafka.login_servers import AwsKeyServer, MskGate, signed_by_aws
+from tests.kafka.secrets_in_memory import memory_for_core_files
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, ProgramTestCase, wait_until
 
 REGION = "eu-west-1"
 KEY_SECONDS = 4

@@ -5,13 +5,13 @@ They need only Kafka's jars, and share two clusters: a single broker and a pair.
 import json
 import random
 
-from backups import BackupTestCase, committed_values
-from harness import EXIT_DONE, KafkaTestCase, write_config
-from kafka_cluster import wait_until
-from log_files import read_log
-from test_join import JoinTestCase
-from test_link import OURS, RIGHTS, AuthorizedLinkTestCase
-from test_mirror import MirrorTestCase
+from tests.kafka.backups import BackupTestCase, committed_values
+from tests.kafka.harness import KafkaTestCase, write_config
+from tests.kafka.joins import JoinTestCase
+from tests.kafka.links import OURS, RIGHTS, AuthorizedLinkTestCase
+from tests.kafka.mirrors import MirrorTestCase
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 MOMENTS = 100
 WRITERS = ("first", "second", "third")

@@ -3,9 +3,9 @@
 import signal
 import time
 
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import wait_until
-from log_files import copied_end_offsets
+from tests.kafka.harness import KafkaTestCase
+from tests.support.log_files import copied_end_offsets
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 RECORDS, RECORD_BYTES = 2400, 10_000
 RATE = 3_000_000

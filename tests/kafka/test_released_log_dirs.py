@@ -5,10 +5,11 @@ tests/released/write_log_dirs.py wrote the archives, which never change. The tes
 import shutil
 import tarfile
 
-from harness import EXIT_DONE, KafkaTestCase, ProgramTestCase, write_config
-from kafka_cluster import Driver, KafkaCluster, free_port_range, kafka_script
-from log_files import read_log
-from program_runs import ROOT, wait_until
+from tests.kafka.harness import KafkaTestCase, write_config
+from tests.kafka.kafka_cluster import Driver, KafkaCluster, kafka_script
+from tests.support.log_files import read_log
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ROOT, ProgramTestCase, wait_until
 
 
 class ArchiveTestCase(ProgramTestCase):

@@ -6,11 +6,10 @@ SLIPSTREAM_BACKUP_WRITER names the first release with backups, which then writes
 import os
 import time
 
-from backups import BackupTestCase
-from harness import EXIT_CANNOT_START, EXIT_DONE
-from kafka_cluster import KafkaCluster, wait_until
-from random_faults import fault_chance
-from test_backup import CODECS, LARGE, OF_BROKERS
+from tests.kafka.backups import CODECS, LARGE, OF_BROKERS, BackupTestCase
+from tests.kafka.kafka_cluster import KafkaCluster
+from tests.kafka.random_faults import fault_chance
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 
 KILLS = 10
 WRITER = os.environ.get("SLIPSTREAM_BACKUP_WRITER")

@@ -1,29 +1,17 @@
 """A leader whose old segments are in remote storage only (KIP-405): a replica goes on behind them, with the leader epochs
 and producers of what it does not hold. The storage is a directory, by Kafka's own LocalTieredStorage."""
 
-from broker_files import entries, epochs, newest_snapshot, producers
-from dump_log import dump_log_complaints
-from harness import EXIT_USAGE, KafkaTestCase
-from kafka_cluster import wait_until
-from log_files import base_offset, copied_end_offset, read_log
+from tests.kafka.broker_files import entries, epochs, newest_snapshot, producers
+from tests.kafka.dump_log import dump_log_complaints
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.tiered_storage import tiered_storage
+from tests.support.log_files import base_offset, copied_end_offset, read_log
+from tests.support.program_runs import EXIT_USAGE, wait_until
 
 RECORD_BYTES = 1000
 SEGMENT_BYTES = 1 << 20  # the least a topic may have
 RECORDS = 2500           # two segments and a part of one
 REPLICA = 2              # of every partition here, and its broker is down
-
-
-def tiered_storage(directory, brokers):
-    """Properties of a cluster that moves old segments to this directory within seconds."""
-    return ("remote.log.storage.system.enable=true",
-            "remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-            f"rsm.config.dir={directory}",
-            "remote.log.metadata.manager.listener.name=PLAINTEXT",
-            f"rlmm.config.remote.log.metadata.topic.replication.factor={brokers}",
-            "rlmm.config.remote.log.metadata.topic.num.partitions=1",
-            "remote.log.manager.task.interval.ms=500",
-            "log.initial.task.delay.ms=500",
-            "log.retention.check.interval.ms=500")
 
 
 class TieredTest(KafkaTestCase):

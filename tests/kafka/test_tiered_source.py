@@ -4,18 +4,15 @@ Kafka responds with no records and no error while its quota for remote reads is 
 While the store fails, it responds with UNKNOWN_SERVER_ERROR. None of these is the end of the log."""
 
 import contextlib
-import sys
 import time
 
-from harness import EXIT_DIVERGENCE, EXIT_DONE, USUAL_SESSIONS
-from kafka_cluster import compiled_classes, kafka_script, wait_until
-from log_files import read_log
-from program_runs import ROOT
-from test_link import LinkTestCase
-from test_tiered import tiered_storage
-
-sys.path.insert(0, str(ROOT / "tests" / "released"))
-from client import Client, records_in
+from tests.kafka.harness import USUAL_SESSIONS
+from tests.kafka.kafka_cluster import compiled_classes, kafka_script
+from tests.kafka.links import LinkTestCase
+from tests.kafka.tiered_storage import tiered_storage
+from tests.support.client import Client, records_in
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
 
 MIB = 1 << 20
 RECORD_BYTES = 1000

@@ -2,8 +2,9 @@
 
 import os
 
-from harness import EXIT_DONE, USUAL_SESSIONS, KafkaTestCase, write_config
-from kafka_cluster import Driver, wait_until
+from tests.kafka.harness import USUAL_SESSIONS, KafkaTestCase, write_config
+from tests.kafka.kafka_cluster import Driver
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 OURS = 3
 FOREVER = 2**63 - 1

@@ -3,10 +3,11 @@
 import json
 import subprocess
 
-from dump_log import dump_log_complaints
-from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import Driver, wait_until
-from log_files import directory_bytes, read_log
+from tests.kafka.dump_log import dump_log_complaints
+from tests.kafka.harness import KafkaTestCase
+from tests.kafka.kafka_cluster import Driver
+from tests.support.log_files import directory_bytes, read_log
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 WRITE_MODES = ("auto", "direct", "dontcache", "buffered")

@@ -1,2 +1,2 @@
-# Requests that are cheap to send and could cost a broker much, sent to `lead`; and `follow` at a leader's limit of connections.
-slipstream_python_test(limits 60 LABELS all)
+# Requests that are cheap to send and could cost a broker much, sent to `lead`.
+slipstream_python_test(limits 40 LABELS all)

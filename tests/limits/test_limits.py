@@ -2,44 +2,20 @@
 
 import contextlib
 import os
-import pathlib
-import resource
 import select
 import signal
 import socket
 import ssl
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))  # for all modules here
+from tests.limits.brokers import LeadLimitsTestCase
+from tests.support.costly_requests import USER, authenticate, handshake, refuses_the_login
+from tests.support.kafka_wire import API_VERSIONS, METADATA, WireClient, array, request, string
+from tests.support.limits_checks import MEMORY_MB, LimitsChecks, peak_memory_mb
+from tests.support.program_runs import make_certificates
 
-from costly_requests import PASSWORD, USER, authenticate, handshake, refuses_the_login
-from kafka_wire import API_VERSIONS, METADATA, WireClient, array, request, string
-from limits_checks import MEMORY_MB, LimitsChecks, peak_memory_mb
-from program_runs import ProgramTestCase, make_certificates
 
-
-class LimitsTest(LimitsChecks, ProgramTestCase):
-    topic = "orders"
-
-    @classmethod
-    def set_up_class(cls):
-        _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        users = cls.work / "users.properties"
-        users.write_text("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\n"
-                         "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
-                         f'user_{USER}="{PASSWORD}";\n')
-        cls.open = cls.start("lead", "--log-dir", cls.work / "open", "--listen", "127.0.0.1:0", "--generate", f"{cls.topic}:1:1KB")
-        cls.with_login = cls.start("lead", "--log-dir", cls.work / "with-login", "--listen", "SASL_PLAINTEXT://127.0.0.1:0",
-                                   "--config", users)
-
-    def broker(self, logs_in):
-        return self.with_login if logs_in else self.open
-
-    def address(self, logs_in):
-        return self.broker(logs_in).wait_for_output(r"listening on (\S+)")[1]
-
+class LimitsTest(LimitsChecks, LeadLimitsTestCase):
     def test_silent_connections_lock_nobody_out(self):
         few_files = ["prlimit", "--nofile=64"]
         for silent, settings, prefix in (4200, (), ()), (150, ("--property", "max.connections=100"), ()), (80, (), few_files):

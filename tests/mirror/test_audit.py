@@ -6,15 +6,13 @@ import time
 import urllib.request
 from unittest import mock
 
-from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-import messages
-from client import array, data, int32, string
-from messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, TEXT
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from troubles import COORDINATOR_LOADS
+from tests.support import messages
+from tests.support.kafka_wire import array, data, int32, string
+from tests.support.messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, TEXT
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+from tests.support.troubles import COORDINATOR_LOADS
+from tests.support.two_leaders import TwoLeadersTestCase
 
 JOIN_GROUP, HEARTBEAT = 11, 12
 TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
@@ -236,7 +234,7 @@ class RaisedRetentionTest(AuditTestCase):
         """Writes ten records of each age."""
         self.source.set("orders", "retention.ms", -1)
         for index, age in enumerate(ages_ms):
-            with mock.patch("client.time") as clock:
+            with mock.patch("tests.support.client.time") as clock:
                 clock.time_ns.return_value = time.time_ns() - age * 1_000_000
                 self.source.produce("orders", 0, range(10 * index, 10 * index + 10))
 

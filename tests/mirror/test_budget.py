@@ -1,19 +1,14 @@
 """One broker of the target does not respond to Produce requests, and its records do not fit into the mirror's memory."""
 
 import json
-import pathlib
-import sys
 import threading
-import unittest
 import urllib.request
 
-for folder in ("situations", "released", "support"):
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / folder))
-from client import Client  # noqa: E402
-from messages import PRODUCE  # noqa: E402
-from ports import free_port_range  # noqa: E402
-from program_runs import EXIT_DONE, EXIT_USAGE, ProgramTestCase  # noqa: E402
-from proxy import Proxy  # noqa: E402
+from tests.support.client import Client
+from tests.support.messages import PRODUCE
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, EXIT_USAGE, ProgramTestCase
+from tests.support.proxy import Proxy
 
 PARTITIONS = 6
 
@@ -114,7 +109,3 @@ class SilentBrokerTest(ProgramTestCase):
     def test_too_little_memory_is_refused(self):
         target, _ = self.lead("target")
         self.assert_one_line(EXIT_USAGE, ["--memory", "8388608"], "mirror", "--source", target, "--target", target, "--topic", "t", "--memory", "1MB")
-
-
-if __name__ == "__main__":
-    unittest.main()

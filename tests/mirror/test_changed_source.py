@@ -5,15 +5,13 @@ import re
 import shutil
 import urllib.request
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from clusters import write_log_dir
-from messages import METADATA
-from ports import free_port_range
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from records import log
-from troubles import TOPIC_AUTHORIZATION_FAILED, require_password
+from tests.situations.clusters import write_log_dir
+from tests.support.letter_logs import log
+from tests.support.messages import METADATA
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, require_password
+from tests.support.two_leaders import TwoLeadersTestCase
 
 ORIGINS = "slipstream-mirror-origins"
 MAY_BE_OTHERS = "may be another user's: orders"

@@ -3,11 +3,9 @@
 import itertools
 import struct
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from client import EARLIEST, record_batch
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
+from tests.support.client import EARLIEST, record_batch
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
+from tests.support.two_leaders import TwoLeadersTestCase
 
 DIRECTIONS, POSITIONS = "slipstream-mirror-directions", "slipstream-mirror-positions"
 PURGE, REPAIR, CONFIRM = ("--follow-deletes", "orders"), ("--repair-keys", "orders"), ("--confirm-direction", "orders")

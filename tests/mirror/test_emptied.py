@@ -3,13 +3,11 @@
 import itertools
 import threading
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from client import array, int32, string
-from messages import CREATE_TOPICS, METADATA, PRODUCE
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from proxy import Proxy
+from tests.support.kafka_wire import array, int32, string
+from tests.support.messages import CREATE_TOPICS, METADATA, PRODUCE
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.support.proxy import Proxy
+from tests.support.two_leaders import TwoLeadersTestCase
 
 DELETE_TOPICS = 20
 COPIED = 10

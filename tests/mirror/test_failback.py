@@ -6,14 +6,12 @@ import re
 import shlex
 from typing import NamedTuple
 
-from test_runs import ABORT, COMMIT, CONTROL, TRANSACTIONAL
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from kafka_wire import crc32c, data, int8, int16, int32, int64, varint
-from messages import FETCH
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from records import TIMESTAMP
+from tests.support.kafka_wire import crc32c, data, int8, int16, int32, int64, varint
+from tests.support.letter_logs import TIMESTAMP
+from tests.support.messages import FETCH
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.support.record_batches import ABORT, COMMIT, CONTROL, TRANSACTIONAL
+from tests.support.two_leaders import TwoLeadersTestCase
 
 # What becomes of a producer's transaction at the old source. The link has copied it, half of it, or nothing.
 FATES = [None, ("whole", COMMIT), ("whole", ABORT), ("half", COMMIT), ("half", ABORT), ("nothing", COMMIT), ("half", "undecided")]

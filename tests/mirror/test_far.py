@@ -6,13 +6,11 @@ import pathlib
 import random
 import struct
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from delay_line import delay_line, far_address, what_is_missing  # noqa: E402
-from ports import free_port_range  # noqa: E402
-from program_runs import EXIT_DONE, ProgramTestCase, program, wait_until  # noqa: E402
+from tests.support.delay_line import delay_line, far_address, what_is_missing
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, program, wait_until
 
 FAR, NEAR = far_address(2), "127.0.0.1"
 ESTABLISHED = "01"
@@ -141,7 +139,3 @@ class FarTest(CopyTestCase):
         self.assertLess(len(batch_contents(self.work / "joined" / "events-0")), len(produced) / 2)
         self.finish(self.mirror(source, near, "events", "--until", "caught-up", "--throttle", "100KB/s"))  # a steady rate
         self.assertTrue(batch_contents(self.work / "closed" / "events-0") == produced)
-
-
-if __name__ == "__main__":
-    unittest.main()

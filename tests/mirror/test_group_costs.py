@@ -4,12 +4,11 @@ import collections
 import struct
 import threading
 
-from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
-from two_leaders import Proxy, TwoLeadersTestCase
-
-# isort: split
-from messages import FETCH, OFFSET_FETCH
-from program_runs import wait_until
+from tests.support.messages import FETCH, OFFSET_FETCH
+from tests.support.program_runs import wait_until
+from tests.support.proxy import Proxy
+from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+from tests.support.two_leaders import TwoLeadersTestCase
 
 OFFSET_COMMIT, FIND_COORDINATOR = 8, 10
 TRANSACTIONS = 1_500

@@ -2,10 +2,8 @@
 
 import re
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE
+from tests.support.two_leaders import TwoLeadersTestCase
 
 
 class GroupPatternsTest(TwoLeadersTestCase):

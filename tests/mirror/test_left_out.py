@@ -1,9 +1,7 @@
 """A topic or group that the user names is copied, or a line says why not."""
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from program_runs import EXIT_DONE
+from tests.support.program_runs import EXIT_DONE
+from tests.support.two_leaders import TwoLeadersTestCase
 
 COMMANDS = (("mirror", "--until", "caught-up"), ("mirror", "--dry-run"), ("doctor",))
 

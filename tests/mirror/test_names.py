@@ -3,11 +3,9 @@
 import json
 import subprocess
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from client import numbered
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
+from tests.support.client import numbered
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
+from tests.support.two_leaders import TwoLeadersTestCase
 
 
 class NamesTest(TwoLeadersTestCase):

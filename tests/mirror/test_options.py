@@ -1,15 +1,11 @@
 """How fast and how long `slipstream mirror` copies, and with whom, between embedded leaders."""
 
 import json
-import pathlib
 import re
 import signal
-import sys
 import time
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, wait_until  # noqa: E402
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, wait_until
 
 
 class MirrorOptionsTest(ProgramTestCase):
@@ -89,7 +85,3 @@ class MirrorOptionsTest(ProgramTestCase):
                        lambda: f"{topic}: {runs[0]}{runs[1]}")
         for run in runs:
             self.assertEqual(run.terminate(), EXIT_DONE, str(run))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,10 +1,8 @@
 """A fault of a cluster that passes by itself neither ends a mirror nor raises an alarm."""
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from messages import ADD_PARTITIONS, CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS, METADATA
-from program_runs import wait_until
+from tests.support.messages import ADD_PARTITIONS, CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS, METADATA
+from tests.support.program_runs import wait_until
+from tests.support.two_leaders import TwoLeadersTestCase
 
 INIT_PRODUCER_ID = 22
 UNKNOWN_TOPIC, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR = 3, 37, 38

@@ -5,12 +5,10 @@ import json
 import threading
 import urllib.request
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from kafka_wire import array, data, int32, string
-from program_runs import EXIT_DONE, wait_until
-from proxy import Proxy
+from tests.support.kafka_wire import array, data, int32, string
+from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.support.proxy import Proxy
+from tests.support.two_leaders import TwoLeadersTestCase
 
 JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP = 11, 13, 14
 GROUP, OLD_PROTOCOL = "copiers", "selections-1"

@@ -1,10 +1,8 @@
 """--repair-keys, after the source's cleaner has removed tombstones that the mirror never saw."""
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from messages import PRODUCE
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from tests.support.messages import PRODUCE
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from tests.support.two_leaders import TwoLeadersTestCase
 
 KEPT, DELETED = [f"kept {number}" for number in range(5)], [f"deleted {number:02}" for number in range(30)]
 REPAIR = ("--repair-keys", "orders")

@@ -7,31 +7,14 @@ import shutil
 import socket
 import struct
 import subprocess
-import sys
 import threading
 import time
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from kafka_wire import crc32c, int8, int16, int32, int64, varint  # noqa: E402
-from ports import free_port_range  # noqa: E402
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, ProgramTestCase, program, wait_until  # noqa: E402
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, ProgramTestCase, program, wait_until
+from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 
 PRODUCE, FETCH = 0, 1
-TRANSACTIONAL, CONTROL = 0x10, 0x20  # attributes of a batch
-ABORT, COMMIT = int16(0) + int16(0), int16(0) + int16(1)  # keys of control records
-
-
-def batch_of_one(offset, value, key=b"", attributes=0, time_ms=1, producer_id=7):
-    """As a log file has it. Only those of a transaction have a producer."""
-    record = int8(0) + varint(0) + varint(0) + varint(len(key)) + key + varint(len(value)) + value + varint(0)
-    producer = int64(producer_id) + int16(0) if attributes else int64(-1) + int16(-1)
-    content = int16(attributes) + int32(0) + 2 * int64(time_ms) + producer + int32(-1) + int32(1) + varint(len(record)) + record
-    return int64(offset) + int32(9 + len(content)) + int32(0) + int8(2) + crc32c(content).to_bytes(4, "big") + content
-
-
-def end_of_transaction(offset, key, time_ms=1, producer_id=7):
-    return batch_of_one(offset, int16(0) + int32(0), key, TRANSACTIONAL | CONTROL, time_ms, producer_id)
 
 
 class Gate:
@@ -486,7 +469,3 @@ a->c.enabled = true
         run.wait_for_output("a->c has failed: .*same cluster.*; the other flows go on")
         run.wait_for_output("40/40 partitions caught up")
         run.terminate()
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -3,12 +3,10 @@
 import threading
 from unittest import mock
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-import messages
-from messages import PRODUCE, TEXT
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
+from tests.support import messages
+from tests.support.messages import PRODUCE, TEXT
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
+from tests.support.two_leaders import TwoLeadersTestCase
 
 OFFSET_COMMIT = 8
 ORIGINS, POSITIONS = "slipstream-mirror-origins", "slipstream-mirror-positions"

@@ -2,11 +2,9 @@
 
 import itertools
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS
-from program_runs import EXIT_DONE, EXIT_RUNTIME
+from tests.support.messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
+from tests.support.two_leaders import TwoLeadersTestCase
 
 UNKNOWN_TOPIC, NOT_AUTHORIZED, POLICY_VIOLATION = 3, 29, 44
 NINETY_DAYS, WEEK = "7776000000", "604800000"

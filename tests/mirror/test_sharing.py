@@ -1,12 +1,10 @@
 """Two mirrors that share the partitions of an earlier copy."""
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from client import Client
-from kafka_wire import array, int8, int32, string
-from messages import ADD_PARTITIONS
-from program_runs import wait_until
+from tests.support.client import Client
+from tests.support.kafka_wire import array, int8, int32, string
+from tests.support.messages import ADD_PARTITIONS
+from tests.support.program_runs import wait_until
+from tests.support.two_leaders import TwoLeadersTestCase
 
 HOUR, MONTH = "3600000", "2592000000"
 

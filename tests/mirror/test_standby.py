@@ -2,13 +2,11 @@
 
 import base64
 
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from client import EARLIEST
-from kafka_wire import array, data, int32, string
-from messages import LIST_GROUPS
-from program_runs import EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
+from tests.support.client import EARLIEST
+from tests.support.kafka_wire import array, data, int32, string
+from tests.support.messages import LIST_GROUPS
+from tests.support.program_runs import EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
+from tests.support.two_leaders import TwoLeadersTestCase
 
 JOIN_GROUP = 11
 

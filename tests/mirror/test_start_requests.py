@@ -3,12 +3,10 @@
 import collections
 import contextlib
 
-from two_leaders import Client, ProgramTestCase
-
-# isort: split
-from counting_proxy import CountingProxy
-from messages import EPOCH_END, FETCH, LIST_OFFSETS
-from program_runs import EXIT_DONE
+from tests.support.client import Client
+from tests.support.counting_proxy import CountingProxy
+from tests.support.messages import EPOCH_END, FETCH, LIST_OFFSETS
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 TOPICS, PARTITIONS = ("a", "b", "c"), 50
 ALL = [(topic, partition) for topic in TOPICS for partition in range(PARTITIONS)]

@@ -3,14 +3,10 @@
 `scripts/test --long tsan` runs this with a program that ends at the first data race."""
 
 import pathlib
-import sys
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "released"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from client import Client
-from ports import free_port_range
-from program_runs import EXIT_DONE, ProgramTestCase, wait_until
+from tests.support.client import Client
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
 
 PARTITIONS, ROUNDS, BATCHES_A_ROUND = 8, 4, 10
 THREADS = ("--threads", 4)
@@ -96,7 +92,3 @@ class ThreadsTest(ProgramTestCase):
         self.target.crash()
         self.assertEqual(run.wait(), EXIT_DONE, run)
         self.assertEqual(self.target.values(), self.source.values())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -3,11 +3,9 @@
 import json
 import subprocess
 
-from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
-from two_leaders import TwoLeadersTestCase
-
-# isort: split
-from program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program
+from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+from tests.support.two_leaders import TwoLeadersTestCase
 
 METADATA = '{"batchWatermarkMs":0,"batchTimestampMs":1790000000000,"conf":{"spark.sql.shuffle.partitions":"200"}}'
 TOPIC = ("--topic", "orders")

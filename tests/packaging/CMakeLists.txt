@@ -1,7 +1,8 @@
 # The packages, and what they tell systemd, Prometheus and Grafana. tests/packaging/in_fresh_debian installs one for real.
 if(NOT SLIPSTREAM_SANITIZE)
   file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
-  list(REMOVE_ITEM modules test_alerts.py test_monitoring.py)
+  list(TRANSFORM modules REPLACE "\\.py$" "")
+  list(REMOVE_ITEM modules test_alerts test_monitoring)
   slipstream_python_test(packaging 60 MODULES ${modules} LABELS all ENVIRONMENT CPACK_CONFIG=${PROJECT_BINARY_DIR}/CPackConfig.cmake)
   slipstream_keep_apart(packaging)
 endif()

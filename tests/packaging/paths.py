@@ -1,8 +1,6 @@
-"""Where the shared modules of other tests are. Import it first."""
+"""The folders that these tests read."""
 
 import pathlib
-import sys
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 PACKAGING = TESTS.parent / "packaging"
-sys.path[:0] = [str(TESTS / "support"), str(TESTS / "kafka")]

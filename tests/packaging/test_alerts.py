@@ -10,13 +10,12 @@ import tempfile
 import unittest
 
 import yaml
-from paths import PACKAGING, TESTS
+
+from tests.packaging.good_states import GOOD_GROUP_STATES, GOOD_STATES
+from tests.packaging.paths import PACKAGING, TESTS
 
 PROMTOOL = pathlib.Path(sys.executable).parent / "promtool"  # scripts/setup test installs it
 NEW = "of_a_later_release"
-# left_out has a trouble, unless the source has deleted the topic.
-GOOD_STATES = {"running", "fetching", "throttled", "leading", "promoted", "left_out"}
-GOOD_GROUP_STATES = {"synced", "active_at_target", "ahead"}  # the last two have moved
 # They stand in where no other alert names the trouble.
 GENERAL_ALERTS = "SlipstreamPartitionTrouble|SlipstreamAuditTrouble|SlipstreamNoAudit"
 PARTITION = {"topic": "orders", "partition": "0"}

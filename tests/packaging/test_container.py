@@ -7,9 +7,7 @@ import socket
 import subprocess
 import unittest
 
-import paths  # noqa: F401  isort: skip
-
-from program_runs import EXIT_DONE, ProgramTestCase, program
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, program
 
 AS_PROCESS_1 = ["unshare", *([] if os.geteuid() == 0 else ["--user"]), "--pid", "--fork", "--kill-child"]
 

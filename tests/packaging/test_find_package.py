@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from paths import PACKAGING
+from tests.packaging.paths import PACKAGING
 
 FILES = PACKAGING.parent / "cmake"
 PROJECT = """

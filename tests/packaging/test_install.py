@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
-from paths import PACKAGING
+from tests.packaging.paths import PACKAGING
 
 
 class InstallTest(unittest.TestCase):

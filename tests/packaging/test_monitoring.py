@@ -4,13 +4,13 @@ import json
 import re
 import urllib.request
 
-from paths import PACKAGING, TESTS  # isort: skip
-
 import promql_parser
 import yaml
-from harness import KafkaTestCase, write_config
-from program_runs import EXIT_DONE, wait_until
-from test_alerts import GOOD_GROUP_STATES, GOOD_STATES
+
+from tests.kafka.harness import KafkaTestCase, write_config
+from tests.packaging.good_states import GOOD_GROUP_STATES, GOOD_STATES
+from tests.packaging.paths import PACKAGING, TESTS
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 DOCS = TESTS.parent / "docs"
 ALERTS = [rule for group in yaml.safe_load((PACKAGING / "monitoring" / "prometheus-rules.yml").read_text())["groups"] for rule in group["rules"]]

@@ -5,9 +5,8 @@ import os
 import re
 import subprocess
 
-from paths import PACKAGING  # isort: skip
-
-from program_runs import EXIT_CANNOT_START, ProgramTestCase, program
+from tests.packaging.paths import PACKAGING
+from tests.support.program_runs import EXIT_CANNOT_START, ProgramTestCase, program
 
 
 def output_of(*command, **options):

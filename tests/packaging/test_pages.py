@@ -1,13 +1,13 @@
 """packaging/pages.py reads --help-all as each version of CLI11 writes it."""
 
-import sys
+import runpy
 import unittest
 
-from paths import PACKAGING
+from tests.packaging.paths import PACKAGING
 
-sys.path.append(str(PACKAGING))
-
-from pages import Entry, Help, completion, name_in_page  # noqa: E402
+# Loaded by its path, because `packaging` is also the name of a common Python package.
+PAGES = runpy.run_path(str(PACKAGING / "pages.py"))
+Entry, Help, completion, name_in_page = (PAGES[name] for name in ("Entry", "Help", "completion", "name_in_page"))
 
 # What CLI11 2.1 and 2.4 print for the same flag, and what the man page says of it beside its text.
 FLAGS = (

@@ -2,10 +2,8 @@
 
 import socket
 
-import paths  # noqa: F401  isort: skip
-
-from notify_socket import NotifySocket
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, ProgramTestCase
+from tests.support.notify_socket import NotifySocket
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, ProgramTestCase
 
 
 class ServiceTest(ProgramTestCase):

@@ -4,8 +4,8 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from client import Client
-from program_runs import EXIT_DONE, ProgramTestCase, program
+from tests.support.client import Client
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase, program
 
 CENTURY_MS = 100 * 365 * 86_400_000  # nothing may expire while the tests are in use
 # See write_keys in write_log_dirs.py. The target never compacts, and a repair takes several batches.

@@ -4,8 +4,8 @@ import re
 import subprocess
 from pathlib import Path
 
-from program import ProgramTest
-from program_runs import ROOT, program
+from tests.released.program import ProgramTest
+from tests.support.program_runs import ROOT, program
 
 HERE = Path(__file__).resolve().parent
 RELEASED, TODAY = HERE / "c_interface_1.h", ROOT / "include" / "slipstream" / "slipstream.h"

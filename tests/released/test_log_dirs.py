@@ -4,7 +4,7 @@ log_dirs.tar.xz holds two of them, which never change: `led`, written by `lead`,
 epochs, and `copied`, a copy of it, written by `follow`.
 """
 
-from program import ProgramTest, run
+from tests.released.program import ProgramTest, run
 
 
 class LogDirsTest(ProgramTest):

@@ -6,7 +6,7 @@ The lists hold what was there then. Nothing is taken off them; what came later h
 import json
 import socket
 
-from program import ProgramTest, run
+from tests.released.program import ProgramTest, run
 
 # Of each setting, values that were taken then.
 LOG_SETTINGS = {

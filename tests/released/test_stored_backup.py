@@ -2,10 +2,10 @@
 
 import json
 
-from client import numbered
-from log_files import read_log
-from program import ProgramTest
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
+from tests.released.program import ProgramTest
+from tests.support.client import numbered
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 
 # What the source had at each restore point: see write_backup in write_log_dirs.py.
 LATER_GROUPS = {"readers": {("orders", 0): (15, "second")}, "auditors": {("orders", 1): (2, "")}}

@@ -1,7 +1,7 @@
 """The key marks and repairs that a release stored keep their meaning. write_keys in write_log_dirs.py says what there is."""
 
-from program import DELETED_KEYS, KEYS_FLAGS, ProgramTest
-from program_runs import EXIT_DONE
+from tests.released.program import DELETED_KEYS, KEYS_FLAGS, ProgramTest
+from tests.support.program_runs import EXIT_DONE
 
 WARNING = "missed tombstones"
 

@@ -2,10 +2,10 @@
 
 import shutil
 
-from client import BROKER, KafkaError, numbered
-from log_files import read_log
-from program import ProgramTest
-from program_runs import EXIT_DONE, wait_until
+from tests.released.program import ProgramTest
+from tests.support.client import BROKER, KafkaError, numbered
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_DONE, wait_until
 
 CENTURY_MS = "3153600000000"
 

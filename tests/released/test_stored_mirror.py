@@ -1,8 +1,8 @@
 """A mirror resumes from the positions that a release stored in the target. write_mirror in write_log_dirs.py says what they are."""
 
-from client import numbered
-from program import ProgramTest
-from program_runs import EXIT_DIVERGENCE
+from tests.released.program import ProgramTest
+from tests.support.client import numbered
+from tests.support.program_runs import EXIT_DIVERGENCE
 
 
 def copies(partition, numbers):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the program of a release, and packs what it has stored into an archive for the tests of later releases.
 
-    write_log_dirs.py PROGRAM ARCHIVE.tar.xz        needs real Kafka (scripts/kafka install) and unshare
+    python3 -m tests.released.write_log_dirs PROGRAM ARCHIVE.tar.xz        needs real Kafka (scripts/kafka install) and unshare
 
 An archive never changes. For a new release write one with a new name, and add a subclass for it to each test class in
 test_stored_*.py and tests/kafka/test_released_log_dirs.py.
@@ -20,17 +20,14 @@ import tarfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "kafka"))
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "situations"))
-
-from client import BROKER, Client
-from harness import write_config
-from kafka_cluster import Driver, KafkaCluster
-from log_files import copied_end_offset, read_log
-from messages import PRODUCE, Message
-from program import CENTURY_MS, DELETED_KEYS, KEPT_KEYS, KEYS_FLAGS, change_byte, object_with
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream, wait_until
-from proxy import Call, Proxy
+from tests.kafka.harness import write_config
+from tests.kafka.kafka_cluster import Driver, KafkaCluster
+from tests.released.program import CENTURY_MS, DELETED_KEYS, KEPT_KEYS, KEYS_FLAGS, change_byte, object_with
+from tests.support.client import BROKER, Client
+from tests.support.log_files import copied_end_offset, read_log
+from tests.support.messages import PRODUCE, Message
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream, wait_until
+from tests.support.proxy import Call, Proxy
 
 # A backup stores the name of its machine.
 ON_NEUTRAL_HOST = ("unshare", "--user", "--map-root-user", "--uts", "sh", "-c", 'hostname released && exec "$@"', "sh")

@@ -5,11 +5,11 @@ import signal
 from collections.abc import Callable
 from typing import NamedTuple
 
-from jobs import Has
-from messages import DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, partitions_of
-from troubles import NO_DATA, READS, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, withhold_records
-from wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, Refused
-from workload import FIRST_WAVE, HOUR_MS
+from tests.sabotage.jobs import Has
+from tests.sabotage.wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, Refused
+from tests.sabotage.workload import FIRST_WAVE, HOUR_MS
+from tests.support.messages import DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, partitions_of
+from tests.support.troubles import NO_DATA, READS, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, withhold_records
 
 GROUP_AUTHORIZATION_FAILED = 30
 

@@ -6,8 +6,8 @@ import random
 import re
 from typing import NamedTuple
 
-from acts import ACTS, Act
-from jobs import JOBS
+from tests.sabotage.acts import ACTS, Act
+from tests.sabotage.jobs import JOBS
 
 # In their order in time.
 MOMENTS = START, RESTART, COPYING, KILLED, END = "start", "restart", "copying", "killed", "end"

@@ -5,10 +5,10 @@ import re
 import shutil
 import time
 
-import reader
-import sealed_backup
-from log_files import base_offset, last_offset
-from wire_client import EARLIEST, LATEST, Refused, encode_batch
+from tests.sabotage import reader
+from tests.sabotage.wire_client import EARLIEST, LATEST, Refused, encode_batch
+from tests.support import sealed_backup
+from tests.support.log_files import base_offset, last_offset
 
 HEAD = 4  # offsets that delete_head() deletes
 EXPIRY_SECONDS_MAX = 15

@@ -2,7 +2,6 @@
 
 Each test lasts SLIPSTREAM_ENDURANCE_MINUTES, by default 20. Below 5 the retention has no time to delete, and the tests fail."""
 
-import folders  # noqa: F401, I001
 import contextlib
 import json
 import os
@@ -10,14 +9,14 @@ import sys
 import time
 import urllib.request
 
-from cells import Cell
-from clusters import PATIENCE_SECONDS, Workspace
-from jobs import UNTIL_CAUGHT_UP
-from ports import free_port_range
-from program_runs import ProgramTestCase
-from scene import Scene
-from sites import Kafkas
-from wire_client import GROUP_RESOURCE, TOPIC_RESOURCE
+from tests.sabotage.cells import Cell
+from tests.sabotage.jobs import UNTIL_CAUGHT_UP
+from tests.sabotage.scene import Scene
+from tests.sabotage.sites import Kafkas
+from tests.sabotage.wire_client import GROUP_RESOURCE, TOPIC_RESOURCE
+from tests.situations.clusters import PATIENCE_SECONDS, Workspace
+from tests.support.ports import free_port_range
+from tests.support.program_runs import ProgramTestCase
 
 MINUTES = float(os.environ.get("SLIPSTREAM_ENDURANCE_MINUTES", 20))
 SOURCE_KEEPS_MS, STANDBY_KEEPS_MS = 180_000, 120_000

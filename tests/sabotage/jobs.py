@@ -7,13 +7,12 @@ import re
 import subprocess
 import sys
 
-from copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy, SharedCopy
-from folders import HERE
-from ports import free_port_range
-from program_runs import EXIT_DIVERGENCE, Slipstream, program
-from reader import FOREVER, Contents
-from sites import ObjectStore
-from workload import DAY_MS, HOUR_MS
+from tests.sabotage.copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy, SharedCopy
+from tests.sabotage.reader import FOREVER, Contents
+from tests.sabotage.sites import ObjectStore
+from tests.sabotage.workload import DAY_MS, HOUR_MS
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DIVERGENCE, ROOT, Slipstream, program
 
 UNTIL_CAUGHT_UP = ("--until", "caught-up")
 
@@ -384,8 +383,8 @@ class Import(Job):
 
     def start_process(self):
         properties = "bootstrap.timeout.ms=240s\n" + "".join(f"topics.exclude={topic}\n" for topic in self.excluded)
-        run = Slipstream(self.workspace.directory, "-B", HERE / "importer.py", program().with_name("libslipstream.so"), self.source.address,
-                         self.directory, ",".join(self.topics), properties, command=sys.executable)
+        run = Slipstream(self.workspace.directory, "-B", ROOT / "tests/sabotage/importer.py", program().with_name("libslipstream.so"),
+                         self.source.address, self.directory, ",".join(self.topics), properties, command=sys.executable)
         self.workspace.callback(run.kill)
         self.scene.runs.append(run)
         self.runs.append(run)

@@ -9,10 +9,10 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from typing import NamedTuple
 
-from cells import Cell
-from clusters import Workspace
-from scene import Scene
-from sites import Kafkas
+from tests.sabotage.cells import Cell
+from tests.sabotage.scene import Scene
+from tests.sabotage.sites import Kafkas
+from tests.situations.clusters import Workspace
 
 AT_A_TIME = int(os.environ.get("SLIPSTREAM_CELLS_AT_A_TIME", 12))  # most of the time a cell waits
 # Each link needs a Kafka of its own, whose start takes 10 CPU seconds. So a few cells share one, in turns.

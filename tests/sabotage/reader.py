@@ -13,10 +13,10 @@ import time
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from kafka_wire import crc32c
-from log_files import BATCH_HEADER, batches, last_offset
-from messages import read_unsigned
-from wire_client import EARLIEST, GZIP, LATEST, Refused
+from tests.sabotage.wire_client import EARLIEST, GZIP, LATEST, Refused
+from tests.support.kafka_wire import crc32c
+from tests.support.log_files import BATCH_HEADER, batches, last_offset
+from tests.support.messages import read_unsigned
 
 CODEC, TRANSACTIONAL, CONTROL = 0x07, 0x10, 0x20  # attributes of a batch
 FOREVER = float("inf")

@@ -5,13 +5,13 @@ import inspect
 import os
 import time
 
-import reader
-from cells import COPYING, END, KILLED, RESTART, START
-from clusters import PATIENCE_SECONDS
-from jobs import JOBS, Has
-from sites import LeadSite, Site
-from wire_client import EARLIEST, Refused
-from workload import DAY_MS, FIRST_WAVE, HOUR_MS, LAST_WAVE, SECOND_WAVE, Workload
+from tests.sabotage import reader
+from tests.sabotage.cells import COPYING, END, KILLED, RESTART, START
+from tests.sabotage.jobs import JOBS, Has
+from tests.sabotage.sites import LeadSite, Site
+from tests.sabotage.wire_client import EARLIEST, Refused
+from tests.sabotage.workload import DAY_MS, FIRST_WAVE, HOUR_MS, LAST_WAVE, SECOND_WAVE, Workload
+from tests.situations.clusters import PATIENCE_SECONDS
 
 # After an act a job may wait for ever, and rightly. It is stopped after this time, which grows with the machine's load.
 # A job that is stopped too early reports no success. So a slow machine can make a cell miss a fault, but not fail.

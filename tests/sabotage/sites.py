@@ -11,13 +11,13 @@ import threading
 import types
 import urllib.parse
 
-import messages
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from log_files import last_offset
-from messages import BYTES, FETCH, LIST_GROUPS, LIST_OFFSETS, METADATA, OFFSET_FETCH, PRODUCE, TEXT, Codec, partitions_of
-from proxy import Proxy
-from reader import records_of, whole_batches
-from wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, SYNC_GROUP, Client
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.sabotage.reader import records_of, whole_batches
+from tests.sabotage.wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, SYNC_GROUP, Client
+from tests.support import messages
+from tests.support.log_files import last_offset
+from tests.support.messages import BYTES, FETCH, LIST_GROUPS, LIST_OFFSETS, METADATA, OFFSET_FETCH, PRODUCE, TEXT, Codec, partitions_of
+from tests.support.proxy import Proxy
 
 DESCRIBE_CLUSTER = 60
 BROKER_SETTINGS = ("log.retention.check.interval.ms=200", "log.cleaner.backoff.ms=200", "log.cleaner.dedupe.buffer.size=2000000",
@@ -77,7 +77,7 @@ class CellProxy(Proxy):
     def __init__(self):
         super().__init__()
         self.hold = Hold()
-        self.layers = []  # rules as in situations/troubles.py. Each layer gets the responses of those before it
+        self.layers = []  # rules as in support/troubles.py. Each layer gets the responses of those before it
         self.members = set()  # (group, member) of all that have joined through this proxy
         self.listings = 0  # Metadata requests so far
         self._names = {}  # of topics, by their ids

@@ -1,13 +1,12 @@
 """The reader finds each kind of damage. A reader that found nothing would let every cell pass."""
 
-import folders  # noqa: F401, I001
 import pathlib
 import tempfile
 import time
 import unittest
 
-from reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records, read_log_dir
-from wire_client import encode_batch
+from tests.sabotage.reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records, read_log_dir
+from tests.sabotage.wire_client import encode_batch
 
 KEEPS = {"cleanup.policy": "delete", "retention.ms": "100000"}
 COMPACTS = {"cleanup.policy": "compact"}

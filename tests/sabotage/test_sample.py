@@ -1,13 +1,12 @@
 """Seeded samples of the table. `run` plays all of it."""
 
-import folders  # noqa: F401, I001
 import unittest
 
-from acts import ACTS
-from cells import MOMENTS, Cell, choose, single_cells
-from jobs import JOBS
-from player import play
-from program_runs import ProgramTestCase
+from tests.sabotage.acts import ACTS
+from tests.sabotage.cells import MOMENTS, Cell, choose, single_cells
+from tests.sabotage.jobs import JOBS
+from tests.sabotage.player import play
+from tests.support.program_runs import ProgramTestCase
 
 
 class CompletenessTest(unittest.TestCase):

@@ -5,8 +5,8 @@ import io
 import threading
 import time
 
-from kafka_wire import WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
-from messages import (
+from tests.support.kafka_wire import WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
+from tests.support.messages import (
     ADD_PARTITIONS,
     BYTES,
     CHANGE_SETTINGS,
@@ -23,7 +23,7 @@ from messages import (
     Codec,
     partitions_of,
 )
-from program_runs import wait_until
+from tests.support.program_runs import wait_until
 
 OFFSET_COMMIT, FIND_COORDINATOR, JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP, DESCRIBE_GROUPS = 8, 10, 11, 13, 14, 15
 DELETE_TOPICS, DELETE_RECORDS, INIT_PRODUCER, ADD_TO_TRANSACTION, END_TRANSACTION, CREATE_ACLS = 20, 21, 22, 24, 26, 30

@@ -6,8 +6,8 @@ import threading
 import time
 import traceback
 
-import reader
-from wire_client import LATEST, Transaction, encode_batch
+from tests.sabotage import reader
+from tests.sabotage.wire_client import LATEST, Transaction, encode_batch
 
 HOUR_MS = 3_600_000
 DAY_MS = 24 * HOUR_MS

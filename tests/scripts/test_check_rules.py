@@ -60,7 +60,3 @@ class CheckRulesTest(unittest.TestCase):
 
     def test_a_line_of_another_form_is_reported(self):
         self.assertEqual(self.check("- XY-1 A rule.\n"), (1, ["check-rules: log/RULES.md:1: not of the form '- ID: rule'"]))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -2,19 +2,14 @@
 
 import re
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
+from bench.compare import page, page_sections, page_text
+from bench.compare.comparison import table
+
 ROOT = Path(__file__).resolve().parents[2]
 COMMAND = ROOT / "scripts" / "compare"
-sys.path[:0] = [str(ROOT / "bench" / "compare"), str(ROOT / "tests" / "support")]
-sys.path.append(str(ROOT / "tests" / "kafka"))
-
-import page  # noqa: E402
-import page_sections  # noqa: E402
-import page_text  # noqa: E402
-from comparison import table  # noqa: E402
 
 
 def compare(*flags):
@@ -64,7 +59,3 @@ class PageTest(unittest.TestCase):
     def test_the_flags_are_those_of_a_release(self):
         script = (ROOT / "scripts" / "release").read_text()
         self.assertEqual("".join(re.search(r'FLAGS_RELEASE="\${CXXFLAGS:-(.*?)}(.*?)"', script).groups()), page.RELEASE_FLAGS)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -10,9 +10,7 @@ import time
 import unittest
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-
-from delay_line import ProcessTraffic, delay_line, far_address, small_buffers_environment, what_is_missing  # noqa: E402
+from tests.support.delay_line import ProcessTraffic, delay_line, far_address, small_buffers_environment, what_is_missing
 
 HOST, ROUND_TRIP_SECONDS = 2, 0.02
 
@@ -63,7 +61,3 @@ class DelayLineTest(unittest.TestCase):
                 "print(s.getsockopt(SOL_SOCKET, SO_RCVBUF))")
         granted = subprocess.check_output([sys.executable, "-c", code], env=os.environ | small_buffers_environment())
         self.assertLessEqual(int(granted), 2 * (208 << 10))
-
-
-if __name__ == "__main__":
-    unittest.main()

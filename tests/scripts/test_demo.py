@@ -24,7 +24,3 @@ class DemoTest(unittest.TestCase):
             with tempfile.TemporaryDirectory() as directory:
                 (Path(directory) / part).mkdir()
                 self.assert_refused("--dir", directory, because="holds an earlier demo")
-
-
-if __name__ == "__main__":
-    unittest.main()

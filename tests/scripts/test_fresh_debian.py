@@ -24,7 +24,3 @@ class FreshDebianTest(unittest.TestCase):
         if subprocess.run([*nobody, "true"], capture_output=True).returncode != 0:
             self.skipTest("a process in a chroot cannot become another user's")
         self.assert_refused(1, "needs root", "true", prefix=nobody)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -26,7 +26,3 @@ class HeadersTest(unittest.TestCase):
                     headers[name].add(str(path.relative_to(ROOT)))
         self.assertGreater(len(headers), 300)
         self.assertEqual({name: sorted(paths) for name, paths in headers.items() if len(paths) > 1}, {})
-
-
-if __name__ == "__main__":
-    unittest.main()

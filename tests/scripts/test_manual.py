@@ -4,15 +4,12 @@ import functools
 import os
 import re
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
+from tests.support.program_runs import program
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests" / "support"))
-
-from program_runs import program  # noqa: E402
-
 DOCS = ROOT / "docs"
 GUIDE_WORDS_MAX = 900
 TABLE_LINE_MAX = 300

@@ -30,7 +30,3 @@ class MessagesTest(unittest.TestCase):
             for search in ("absl::StrContains({}, words)", 'absl::StartsWith({}, "gap")', '{}.find("gap") != npos',
                            "absl::EndsWith({}, KafkaErrorName(error))", "if ({} == kNoLeader)"):
                 self.assertRegex(search.format(message), SEARCH)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -54,7 +54,3 @@ class SetupTest(unittest.TestCase):
         packages = re.search(r"^program_packages=\((.*?)\)", COMMAND.read_text(), re.MULTILINE | re.DOTALL)[1].split()
         self.assertIn("g++", packages)
         self.assertEqual([name for name in packages if re.search(r"\d\.\d|-\d+$", name)], [])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -8,12 +8,12 @@ import pathlib
 import threading
 from collections.abc import Callable
 
-from kafka_wire import PRODUCE, WireClient, array, data, int16, int32, request, string
-from messages import CREATE_TOPICS
-from ports import free_port_range
-from program_runs import Slipstream, wait_until
-from proxy import Proxy
-from records import batch, last_epoch, split
+from tests.support.kafka_wire import PRODUCE, WireClient, array, data, int16, int32, request, string
+from tests.support.letter_logs import batch, last_epoch, split
+from tests.support.messages import CREATE_TOPICS
+from tests.support.ports import free_port_range
+from tests.support.program_runs import Slipstream, wait_until
+from tests.support.proxy import Proxy
 
 TOPIC = "orders"
 PATIENCE_SECONDS = 240  # only ends a hang

@@ -3,12 +3,12 @@
 import re
 from dataclasses import replace
 
-from clusters import TOPIC
-from messages import FETCH, METADATA
-from rows_identity import KEEPS_NOTHING
-from rows_waiting import all_wait, interrupt
-from table import COLUMNS, HEALTHY, Cell, NotApplicable, all_continue, only, row, slow
-from troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
+from tests.situations.clusters import TOPIC
+from tests.situations.rows_identity import KEEPS_NOTHING
+from tests.situations.rows_waiting import all_wait, interrupt
+from tests.situations.table import COLUMNS, HEALTHY, Cell, NotApplicable, all_continue, only, row, slow
+from tests.support.messages import FETCH, METADATA
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
 
 
 def use_password(scene, password):

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from messages import EPOCH_END, METADATA, partitions_of
-from records import log
-from table import Cell, Entry, NotApplicable, all_continue, only, row, slow
-from troubles import (
+from tests.situations.table import Cell, Entry, NotApplicable, all_continue, only, row, slow
+from tests.support.letter_logs import log
+from tests.support.messages import EPOCH_END, METADATA, partitions_of
+from tests.support.troubles import (
     CLUSTER_AUTHORIZATION_FAILED,
     NOT_LEADER,
     READS,

@@ -3,12 +3,12 @@
 import re
 from dataclasses import replace
 
-from commands import Backup, Verify
-from messages import FETCH, LIST_OFFSETS
-from records import log
-from rows_waiting import all_wait
-from table import FALSE_ALARM, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
-from troubles import UNKNOWN_SERVER_ERROR, compact_away, for_requests, need_time_to_read, refuse, withhold_records
+from tests.situations.commands import Backup, Verify
+from tests.situations.rows_waiting import all_wait
+from tests.situations.table import FALSE_ALARM, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
+from tests.support.letter_logs import log
+from tests.support.messages import FETCH, LIST_OFFSETS
+from tests.support.troubles import UNKNOWN_SERVER_ERROR, compact_away, for_requests, need_time_to_read, refuse, withhold_records
 
 WITHHELD = "orders-0: .*sends no records from offset"
 RECORDS = ("--records",)

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from messages import FETCH
-from table import FALSE_ALARM, Cell, all_continue, row, slow
-from troubles import (
+from tests.situations.table import FALSE_ALARM, Cell, all_continue, row, slow
+from tests.support.messages import FETCH
+from tests.support.troubles import (
     OFFSET_OUT_OF_RANGE,
     POLICY_VIOLATION,
     act_as_replica,

@@ -6,15 +6,11 @@ import resource
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
-import rows_access
-import rows_identity
-import rows_records
-import rows_tiered
-import rows_waiting
-from clusters import Cluster, Workspace
-from commands import Command
-from program_runs import ProgramTestCase
-from table import Cell, Row, Scene
+from tests.situations import rows_access, rows_identity, rows_records, rows_tiered, rows_waiting
+from tests.situations.clusters import Cluster, Workspace
+from tests.situations.commands import Command
+from tests.situations.table import Cell, Row, Scene
+from tests.support.program_runs import ProgramTestCase
 
 ROWS = [value for module in (rows_identity, rows_records, rows_waiting, rows_access, rows_tiered)
         for value in vars(module).values() if isinstance(value, Row)]

@@ -5,12 +5,12 @@ import threading
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from clusters import Cluster, Workspace
-from commands import Command, Verify
-from program_runs import Slipstream
-from proxy import Rules
-from records import letters_of, log
-from troubles import for_requests
+from tests.situations.clusters import Cluster, Workspace
+from tests.situations.commands import Command, Verify
+from tests.support.letter_logs import letters_of, log
+from tests.support.program_runs import Slipstream
+from tests.support.proxy import Rules
+from tests.support.troubles import for_requests
 
 COLUMNS = ("follow", "mirror", "link", "backup", "verify", "consume")
 

@@ -1,19 +1,16 @@
 """`follow` and `backup` look at their copies before they say "caught up", and while they run."""
 
-import pathlib
 import re
 import shutil
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from clusters import Cluster, Workspace
-from commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow
-from messages import FETCH, LIST_OFFSETS
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
-from records import log
-from troubles import TOPIC_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR, compact_away, refuse, withhold_records
+from tests.situations.clusters import Cluster, Workspace
+from tests.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow
+from tests.support.letter_logs import log
+from tests.support.messages import FETCH, LIST_OFFSETS
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR, compact_away, refuse, withhold_records
 
 ONE_BATCH_EACH = "segment.bytes=100"
 FREQUENT_AUDITS = "metadata.max.age.ms=250"

@@ -1,17 +1,15 @@
 """The table of situations for a Follower without log dirs. It does what `follow` does, except in the cells here."""
 
-import pathlib
 import re
 import sys
 from dataclasses import replace
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from clusters import PATIENCE_SECONDS
-from commands import Command
-from program_runs import Slipstream, program
-from records import log
-from runner import ROWS, TableTestCase
-from table import FALSE_ALARM, HEALTHY, Cell, NotApplicable, all_continue, row
+from tests.situations.clusters import PATIENCE_SECONDS
+from tests.situations.commands import Command
+from tests.situations.runner import ROWS, TableTestCase
+from tests.situations.table import FALSE_ALARM, HEALTHY, Cell, NotApplicable, all_continue, row
+from tests.support.letter_logs import log
+from tests.support.program_runs import Slipstream, program
 
 TRUNCATION, NEW_TOPIC = 1, 3  # steps of a delivery
 STATES = ["fetching", "throttled", "delayed", "awaiting_leader", "offline", "failed", "stopped_by_gap"]

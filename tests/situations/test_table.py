@@ -1,13 +1,10 @@
 """The table of situations: all columns that need no JVM."""
 
-import pathlib
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from commands import Backup, Consume, Follow, Mirror, Verify
-from runner import ROWS, TableTestCase
-from table import COLUMNS
+from tests.situations.commands import Backup, Consume, Follow, Mirror, Verify
+from tests.situations.runner import ROWS, TableTestCase
+from tests.situations.table import COLUMNS
 
 
 class CompletenessTest(unittest.TestCase):

@@ -1,20 +1,16 @@
 """The parts that need a JVM: the link's column of the table, and each command with real old releases."""
 
 import functools
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kafka"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
-from clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
-from commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
-from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from kafka_wire import CREATE_TOPICS, WireClient, array, int8, int16, int32, request, string
-from messages import DESCRIBE_SETTINGS
-from program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
-from records import letters_in, log
-from runner import TableTestCase
-from troubles import TOPIC_AUTHORIZATION_FAILED
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.situations.clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
+from tests.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
+from tests.situations.runner import TableTestCase
+from tests.support.kafka_wire import CREATE_TOPICS, WireClient, array, int8, int16, int32, request, string
+from tests.support.letter_logs import letters_in, log
+from tests.support.messages import DESCRIBE_SETTINGS
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED
 
 # Sessions outlast the pauses of a busy machine. But a link that starts again has to wait until its old one has expired.
 PROPERTIES = ("broker.session.timeout.ms=15000", "zookeeper.session.timeout.ms=300000", "log.cleaner.dedupe.buffer.size=2000000")

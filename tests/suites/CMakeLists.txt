@@ -1,8 +1,8 @@
 # The tests of client libraries against `lead`, where they come with the registry's package. The others need a checkout:
-# tests/suites/run --help. They fail if Go is too old to build them.
-function(slipstream_add_suite suite seconds)  # then further arguments of `run`
+# python3 -m tests.suites --help. They fail if Go is too old to build them.
+function(slipstream_add_suite suite seconds)  # then further arguments of the runner
   string(REPLACE - _ name suite_${suite})
-  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run ${suite} ${ARGN})
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B -m tests.suites ${suite} ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
     LABELS "kafka;all"
     COST ${seconds}

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from suite_brokers import Brokers
-from suite_runners import GoSuite, JestSuite, LibrdkafkaSuite, PytestSuite, SaramaSuite, Suite
+from tests.suites.suite_brokers import Brokers
+from tests.suites.suite_runners import GoSuite, JestSuite, LibrdkafkaSuite, PytestSuite, SaramaSuite, Suite
 
 BROKER = "localhost:9092"
 

@@ -8,8 +8,8 @@ import pathlib
 import subprocess
 from collections.abc import Mapping
 
-from kafka_cluster import kafka_script
-from program_runs import Slipstream
+from tests.kafka.kafka_cluster import kafka_script
+from tests.support.program_runs import Slipstream
 
 KAFKA_CONTROLLER_PORT = 9000
 

@@ -17,9 +17,9 @@ import time
 import xml.etree.ElementTree
 from collections.abc import Mapping
 
-from kafka_cluster import kafka_script
-from program_runs import wait_until
-from suite_brokers import Brokers
+from tests.kafka.kafka_cluster import kafka_script
+from tests.suites.suite_brokers import Brokers
+from tests.support.program_runs import wait_until
 
 STAND_INS = pathlib.Path(__file__).resolve().parent / "stand_ins"
 
@@ -51,7 +51,7 @@ class Suite:
 
     def fetch(self) -> pathlib.Path:
         """Returns the folder of the registry's package. Ends the program if that has no tests."""
-        sys.exit(f"tests/suites/run: the registry's package has no tests: give the folder of a checkout of {self.package}")
+        sys.exit(f"tests/suites: the registry's package has no tests: give the folder of a checkout of {self.package}")
 
     def prepare(self, folder: pathlib.Path, work: pathlib.Path) -> None:
         """Puts all that `run` needs into `work`. After this no other machine can be reached."""
@@ -76,8 +76,8 @@ def go(*arguments: str | pathlib.Path, folder: pathlib.Path | None = None, envir
         return result.stdout
     output = result.stdout + result.stderr
     if re.search("requires go >= |module requires Go |invalid go version|toolchain not available", output):
-        sys.exit(f"{output}tests/suites/run: Go is too old for this suite. Put a current one from https://go.dev/dl first in PATH.")
-    sys.exit(f"{output}tests/suites/run: go {arguments[0]} has failed")
+        sys.exit(f"{output}tests/suites: Go is too old for this suite. Put a current one from https://go.dev/dl first in PATH.")
+    sys.exit(f"{output}tests/suites: go {arguments[0]} has failed")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -215,7 +215,7 @@ class LibrdkafkaSuite(Suite):
 
     def prepare(self, folder: pathlib.Path, work: pathlib.Path) -> None:
         if not (folder / "tests/test-runner").exists():
-            sys.exit(f"tests/suites/run: {folder}/tests/test-runner is missing: build it first, as tests/README.md of librdkafka says")
+            sys.exit(f"tests/suites: {folder}/tests/test-runner is missing: build it first, as tests/README.md of librdkafka says")
         (work / "test.conf").write_text(f"metadata.broker.list=localhost:{self.brokers.ports[0]}\ntest.timeout.multiplier=4\n")
         kafka_script("install")  # for stand_ins/bin/kafka-topics.sh
 

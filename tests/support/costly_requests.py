@@ -7,7 +7,7 @@ add a row: nothing else needs to change.
 import typing
 import zlib
 
-from kafka_wire import (
+from tests.support.kafka_wire import (
     ALTER_CONFIGS,
     CREATE_TOPICS,
     DESCRIBE_CONFIGS,

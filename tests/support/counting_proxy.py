@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from tcp_proxy import TcpProxy
+from tests.support.tcp_proxy import TcpProxy
 
 
 @dataclass

@@ -11,7 +11,7 @@ import shutil
 import struct
 import subprocess
 
-from program_runs import wait_until
+from tests.support.program_runs import wait_until
 
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 

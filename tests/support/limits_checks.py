@@ -7,8 +7,8 @@ import pathlib
 import re
 import time
 
-from costly_requests import COSTLY, PASSWORD, USER
-from kafka_wire import METADATA, WireClient, array, int32, request, string
+from tests.support.costly_requests import COSTLY, PASSWORD, USER
+from tests.support.kafka_wire import METADATA, WireClient, array, int32, request, string
 
 RESPONSE_CPU_SECONDS = 1
 MEMORY_MB = 256

@@ -20,8 +20,8 @@ import tempfile
 import time
 import unittest
 
-import clean_end
-from clean_end import end_cleanly_on_signals
+from tests.support import clean_end
+from tests.support.clean_end import end_cleanly_on_signals
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_GAP, EXIT_AUTHENTICATION = range(7)

@@ -5,9 +5,23 @@ import itertools
 import struct
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from brokers import LIST_OFFSETS, LOCAL, PRODUCE_VERSION, TIMEOUT_MS
-from kafka_wire import CREATE_TOPICS, METADATA, OFFSET_COMMIT, OFFSET_FETCH, PRODUCE, WireClient, array, data, int16, int32, int64, request, string
-from program_runs import wait_until
+from bench.compare.brokers import LIST_OFFSETS, LOCAL, PRODUCE_VERSION, TIMEOUT_MS
+from tests.support.kafka_wire import (
+    CREATE_TOPICS,
+    METADATA,
+    OFFSET_COMMIT,
+    OFFSET_FETCH,
+    PRODUCE,
+    WireClient,
+    array,
+    data,
+    int16,
+    int32,
+    int64,
+    request,
+    string,
+)
+from tests.support.program_runs import wait_until
 
 LIST_GROUPS = 16
 PATIENCE_SECONDS = 120

@@ -2,17 +2,16 @@
 
 import shutil
 
-from brokers import LOCAL
-from copies import GB, MB
-from figures import Figures, in_turn
-from json_batches import encode_batch, encode_record, json_batches
-from ports import free_port_range
-from tls import Security, write_security
-
-from large.cluster import partitions_of
-from large.job import Cost, check_ends, expect
-from large.records import GZIP, ZSTD, Stored, compacted, compressed, repeated, sealed
-from large.testbed import OTHER_LABEL, THIS_LABEL, UNTIL_CAUGHT_UP, Testbed, mirror
+from bench.compare.brokers import LOCAL
+from bench.compare.copies import GB, MB
+from bench.compare.figures import Figures, in_turn
+from bench.compare.json_batches import encode_batch, encode_record, json_batches
+from bench.compare.large.cluster import partitions_of
+from bench.compare.large.job import Cost, check_ends, expect
+from bench.compare.large.records import GZIP, ZSTD, Stored, compacted, compressed, repeated, sealed
+from bench.compare.large.testbed import OTHER_LABEL, THIS_LABEL, UNTIL_CAUGHT_UP, Testbed, mirror
+from bench.compare.tls import Security, write_security
+from tests.support.ports import free_port_range
 
 PARTITIONS, SPLIT_PARTITIONS = 64, 4
 SMALL_BYTES, LARGE_BYTES, HUGE_BYTES = 16_384, 100_000, 3_500_000  # of a batch, before compression

@@ -8,11 +8,10 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from json_batches import encode_batch, encode_record
-from kafka_wire import WireClient, int8, int32, int64, request
-from log_files import BATCH_HEADER, batches, last_offset
-
-from large.cluster import PATIENCE_SECONDS, Cluster, Partition, Response, by_topic, produce_request
+from bench.compare.json_batches import encode_batch, encode_record
+from bench.compare.large.cluster import PATIENCE_SECONDS, Cluster, Partition, Response, by_topic, produce_request
+from tests.support.kafka_wire import WireClient, int8, int32, int64, request
+from tests.support.log_files import BATCH_HEADER, batches, last_offset
 
 FETCH, FETCH_WAIT_MS, FETCH_BYTES_MAX = 1, 500, 8 << 20
 RECORD_BYTES = 200

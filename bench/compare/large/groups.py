@@ -3,14 +3,13 @@
 import signal
 import time
 
-from copies import MB
-from delay_line import ProcessTraffic, far_address
-from json_batches import encode_batch, encode_record, events
-
-from large.cluster import partitions_of
-from large.job import Job, check_ends, expect
-from large.records import TRANSACTION_RECORDS, small_batch, transaction
-from large.testbed import ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, TOPIC_PARTITIONS, UNTIL_CAUGHT_UP, Testbed, mirror
+from bench.compare.copies import MB
+from bench.compare.json_batches import encode_batch, encode_record, events
+from bench.compare.large.cluster import partitions_of
+from bench.compare.large.job import Job, check_ends, expect
+from bench.compare.large.records import TRANSACTION_RECORDS, small_batch, transaction
+from bench.compare.large.testbed import ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, TOPIC_PARTITIONS, UNTIL_CAUGHT_UP, Testbed, mirror
+from tests.support.delay_line import ProcessTraffic, far_address
 
 GROUPS, WIDE_TOPICS = 5000, 2000
 LAGGING_PARTITIONS, LAGGING_TRANSACTIONS = 20, 20_000

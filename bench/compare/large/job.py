@@ -9,10 +9,9 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from comparison import memory_mib, process_cpu
-from program_runs import Slipstream, wait_until
-
-from large.cluster import Cluster, Partition
+from bench.compare.comparison import memory_mib, process_cpu
+from bench.compare.large.cluster import Cluster, Partition
+from tests.support.program_runs import Slipstream, wait_until
 
 POLLED_PARTITIONS = 500  # at a time, so that waiting takes little CPU time
 METADATA_PAUSE_SECONDS = 0.5  # while partitions lack a leader, each poll reads all metadata

@@ -6,15 +6,14 @@ import statistics
 import time
 from collections.abc import Callable, Sequence
 
-from brokers import LOCAL, unique
-from copies import MB
-from delay_line import ProcessTraffic, far_address
-from json_batches import json_batches
-
-from large.cluster import Cluster, Partition, partitions_of
-from large.job import Job
-from large.records import Stored, repeated
-from large.testbed import OTHER_LABEL, ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, Testbed, mirror
+from bench.compare.brokers import LOCAL, unique
+from bench.compare.copies import MB
+from bench.compare.json_batches import json_batches
+from bench.compare.large.cluster import Cluster, Partition, partitions_of
+from bench.compare.large.job import Job
+from bench.compare.large.records import Stored, repeated
+from bench.compare.large.testbed import OTHER_LABEL, ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, Testbed, mirror
+from tests.support.delay_line import ProcessTraffic, far_address
 
 BATCH_BYTES = 100_000
 THROTTLE_MB, SLOW_MB, HEALTHY_SECONDS, TROUBLE_SECONDS = 40, 1, 4, 20

@@ -9,12 +9,11 @@ import struct
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from brokers import record_count
-from json_batches import CRC_END, crc32c, encode_batch, encode_record, events
-from kafka_wire import int16, int32, int64
-from log_files import BATCH_HEADER, BATCH_OVERHEAD, LAST_OFFSET_DELTA_AT, last_offset
-
-from large.cluster import Partition
+from bench.compare.brokers import record_count
+from bench.compare.json_batches import CRC_END, crc32c, encode_batch, encode_record, events
+from bench.compare.large.cluster import Partition
+from tests.support.kafka_wire import int16, int32, int64
+from tests.support.log_files import BATCH_HEADER, BATCH_OVERHEAD, LAST_OFFSET_DELTA_AT, last_offset
 
 GZIP, ZSTD, TRANSACTIONAL, CONTROL = 1, 4, 0x10, 0x20  # attributes of a batch
 PRODUCER_AT = 43

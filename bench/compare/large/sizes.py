@@ -3,12 +3,11 @@
 import shutil
 import time
 
-from comparison import note
-
-from large.cluster import Cluster, partitions_of
-from large.job import Cost, check_ends, expect
-from large.records import small_batch
-from large.testbed import TOPIC_PARTITIONS, UNTIL_CAUGHT_UP, Testbed, backup, mirror
+from bench.compare.comparison import note
+from bench.compare.large.cluster import Cluster, partitions_of
+from bench.compare.large.job import Cost, check_ends, expect
+from bench.compare.large.records import small_batch
+from bench.compare.large.testbed import TOPIC_PARTITIONS, UNTIL_CAUGHT_UP, Testbed, backup, mirror
 
 TOPICS, FACTOR = 500, 10
 SETTLE_SECONDS = 7  # for the audit of a mirror's start

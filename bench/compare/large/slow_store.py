@@ -8,8 +8,8 @@ import time
 import urllib.parse
 from typing import NamedTuple
 
-from brokers import LOCAL
-from json_batches import crc32c
+from bench.compare.brokers import LOCAL
+from bench.compare.json_batches import crc32c
 
 BUCKET = "bucket"
 SAMPLES = 200

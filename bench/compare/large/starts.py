@@ -6,12 +6,11 @@ import signal
 import time
 from collections.abc import Callable, Sequence
 
-from delay_line import far_address
-
-from large.cluster import Cluster, Partition, partitions_of
-from large.job import Job, check_ends
-from large.records import small_batch
-from large.testbed import ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, TOPIC_PARTITIONS, Testbed, mirror
+from bench.compare.large.cluster import Cluster, Partition, partitions_of
+from bench.compare.large.job import Job, check_ends
+from bench.compare.large.records import small_batch
+from bench.compare.large.testbed import ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, TOPIC_PARTITIONS, Testbed, mirror
+from tests.support.delay_line import far_address
 
 RESUMED_TOPICS, SHARED_TOPICS, MIRRORS = 1000, 100, 3
 NOTES_GROUP = "slipstream-mirror-positions."

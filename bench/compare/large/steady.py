@@ -7,18 +7,17 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import NamedTuple
 
-from brokers import Topic, unique
-from comparison import IS_TRIAL, note, process_cpu
-from copies import FRANZ_GO, franz_go_command
-from log_files import copied_end_offset
-from program_runs import wait_until
-from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker, compiler_threads, flow_file
-
-from large.cluster import Cluster, Partition, partitions_of
-from large.delays import first_delays, trickle, watched_delays
-from large.job import Job, check_ends, expect, thread_cpu
-from large.records import small_batch
-from large.testbed import Testbed, backup, mirror
+from bench.compare.brokers import Topic, unique
+from bench.compare.comparison import IS_TRIAL, note, process_cpu
+from bench.compare.copies import FRANZ_GO, franz_go_command
+from bench.compare.large.cluster import Cluster, Partition, partitions_of
+from bench.compare.large.delays import first_delays, trickle, watched_delays
+from bench.compare.large.job import Job, check_ends, expect, thread_cpu
+from bench.compare.large.records import small_batch
+from bench.compare.large.testbed import Testbed, backup, mirror
+from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker, compiler_threads, flow_file
+from tests.support.log_files import copied_end_offset
+from tests.support.program_runs import wait_until
 
 PARTITIONS, RECORDS_PER_SECOND = 2000, 200
 SETTLE_SECONDS, WINDOW_SECONDS = 7, 3

@@ -3,14 +3,13 @@
 import contextlib
 import statistics
 
-from copies import MB
-from json_batches import json_batches
-
-from large.cluster import partitions_of
-from large.job import check_ends
-from large.records import repeated
-from large.slow_store import BUCKET, SlowStore, requests_at_once
-from large.testbed import UNTIL_CAUGHT_UP, Testbed, backup
+from bench.compare.copies import MB
+from bench.compare.json_batches import json_batches
+from bench.compare.large.cluster import partitions_of
+from bench.compare.large.job import check_ends
+from bench.compare.large.records import repeated
+from bench.compare.large.slow_store import BUCKET, SlowStore, requests_at_once
+from bench.compare.large.testbed import UNTIL_CAUGHT_UP, Testbed, backup
 
 PARTITIONS, BATCH_BYTES, LATENCY_MS = 8, 100_000, 50
 PLACE = f"s3://{BUCKET}/compare"

@@ -9,19 +9,18 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 
-from brokers import LOCAL, Broker, KafkaSetup, kafka_brokers, unique
-from comparison import OTHER, note
-from copies import programs, running
-from delay_line import DelayLine
-from figures import Figures
-from harness import write_config
-from ports import free_port_range
-from program_runs import program, wait_until
-from warm_mirror_maker import LASTING_COMPILERS
-
-from large.cluster import PATIENCE_SECONDS, Cluster, Partition
-from large.job import Cost, Job
-from large.records import Stored, store
+from bench.compare.brokers import LOCAL, Broker, KafkaSetup, kafka_brokers, unique
+from bench.compare.comparison import OTHER, note
+from bench.compare.copies import programs, running
+from bench.compare.figures import Figures
+from bench.compare.large.cluster import PATIENCE_SECONDS, Cluster, Partition
+from bench.compare.large.job import Cost, Job
+from bench.compare.large.records import Stored, store
+from bench.compare.warm_mirror_maker import LASTING_COMPILERS
+from tests.kafka.harness import write_config
+from tests.support.delay_line import DelayLine
+from tests.support.ports import free_port_range
+from tests.support.program_runs import program, wait_until
 
 SOURCE_HOST, TARGET_HOST = 2, 3  # on the delay line
 ROUND_TRIP_MS = 80

@@ -6,8 +6,8 @@ import pathlib
 import subprocess
 from typing import Any
 
-from ports import free_port_range
-from program_runs import make_certificates, wait_until
+from tests.support.ports import free_port_range
+from tests.support.program_runs import make_certificates, wait_until
 
 NAMESPACE = "copies"
 CONTROLLERS = "deployment-controller,replicaset-controller,statefulset-controller,job-controller"

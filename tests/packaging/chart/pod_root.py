@@ -5,8 +5,8 @@ import os
 import pathlib
 from typing import Any
 
-from control_plane import ControlPlane
-from program_runs import program
+from tests.packaging.chart.control_plane import ControlPlane
+from tests.support.program_runs import program
 
 # The arguments are the root, the program, and the command. Only /data stays writable.
 ENTER = """

@@ -4,21 +4,18 @@ import json
 import pathlib
 import re
 import shutil
-import sys
 import textwrap
 import urllib.request
 
+from tests.backup import s3_server
+from tests.kafka.harness import KafkaTestCase
+from tests.packaging.chart.control_plane import ControlPlane
+from tests.packaging.chart.pod_root import make_root, write_volumes
+from tests.support.ports import free_port_range
+from tests.support.probes import probe
+from tests.support.program_runs import EXIT_DONE, make_certificates, wait_until
+
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / folder) for folder in ("support", "kafka", "backup")]
-
-import s3_server  # noqa: E402
-from control_plane import ControlPlane  # noqa: E402
-from harness import KafkaTestCase  # noqa: E402
-from pod_root import make_root, write_volumes  # noqa: E402
-from ports import free_port_range  # noqa: E402
-from probes import probe  # noqa: E402
-from program_runs import EXIT_DONE, make_certificates, wait_until  # noqa: E402
-
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
 LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "a:1"}, "target": {"bootstrapServers": "b:1"}}

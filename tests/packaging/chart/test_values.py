@@ -6,18 +6,14 @@ import random
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
-import unittest
 import urllib.request
 
+from tests.support.ports import free_port_range
+from tests.support.probes import probe
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program, wait_until
+
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / "support")]
-
-from ports import free_port_range  # noqa: E402
-from probes import probe  # noqa: E402
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, program, wait_until  # noqa: E402
-
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
 LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "127.0.0.1:1"}, "target": {"bootstrapServers": "127.0.0.1:2"}}
@@ -433,7 +429,3 @@ class ValuesTest(ProgramTestCase):
     def test_a_value_of_other_charts_is_refused_with_ours(self):
         for theirs, ours in {"imagePullSecrets": "image.pullSecrets", "containerSecurityContext": "securityContext", "extraEnvVars": "env"}.items():
             self.assert_refused(LEAST | {theirs: []}, f"{theirs} .*; use {ours}")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -7,12 +7,10 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / folder) for folder in ("support", "kafka", "backup")]
 
 BUILD = TESTS.parent / "build"
 DIST = BUILD / "dist"

@@ -3,9 +3,8 @@
 import pathlib
 import subprocess
 
-from bare_root import DIST, PROCESSORS, add_programs, output_of, put, released  # isort: skip  (it says where the others are)
-
-from program_runs import EXIT_DONE, ProgramTestCase
+from tests.packaging.release.bare_root import DIST, PROCESSORS, add_programs, output_of, put, released
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 DEBIAN_NAMES = {"x86_64": "amd64", "aarch64": "arm64"}
 

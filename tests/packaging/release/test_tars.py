@@ -4,13 +4,12 @@ import pathlib
 import re
 import tempfile
 
-from bare_root import BUILD, PROCESSORS, TESTS, BareRoot, output_of, put  # isort: skip  (it says where the others are)
-
-from faulty_proxy import FaultyProxy
-from ports import free_port_range
-from program_runs import EXIT_AUTHENTICATION, EXIT_DONE
-from s3_server import S3Server
-from test_logins import SECRET, TOPIC, LoginTestCase
+from tests.backup.faulty_proxy import FaultyProxy
+from tests.backup.s3_server import S3Server
+from tests.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
+from tests.packaging.release.bare_root import BUILD, PROCESSORS, TESTS, BareRoot, output_of, put
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 CAS_OF_RHEL = "/etc/pki/tls/certs/ca-bundle.crt"

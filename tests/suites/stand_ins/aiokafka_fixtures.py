@@ -1,4 +1,4 @@
-"""A plugin for pytest: gives aiokafka's tests the brokers of tests/suites/run instead of a container."""
+"""A plugin for pytest: gives aiokafka's tests the brokers of tests/suites instead of a container."""
 
 from __future__ import annotations
 

@@ -1,0 +1,1 @@
+"""The benchmarks in Python, which scripts/compare starts."""

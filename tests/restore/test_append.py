@@ -1,0 +1,393 @@
+"""`restore --append`, ranges, `--throttle` and `--partition`, with `lead` as the cluster that was backed up."""
+
+import itertools
+import re
+import time
+from functools import partial
+
+from tests.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, WEEK_MS, AppendTestCase, old
+from tests.support.messages import OFFSET_FETCH, PRODUCE
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE
+
+GROUP_AUTHORIZATION_FAILED = 30
+KILLS = 10
+
+
+class AccidentTest(AppendTestCase):
+    def test_a_topic_that_was_created_again_gets_each_record_once(self):
+        self.write(range(600))
+        self.write(range(1000, 1020), partition=1)
+        self.cluster.commit("billing", "orders", 0, 50)
+        self.back_up()
+        self.create_again(partitions=1)
+        self.cluster.commit("billing", "orders", 0, 1)
+        self.back_up()
+        self.assertIn("--append", self.restore(expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("--alter --topic orders --partitions 2", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.cluster.grow("orders", 2)
+        self.assertRegex(self.append("--dry-run").stdout, "orders: 620 records .* after newer records, and its consumers will read them")
+        self.assertEqual((self.values(), self.cluster.groups()), (["new"], ["billing"]))
+        for kill in range(KILLS):
+            self.kill_after_write(1 + kill % 3, "--append")
+            self.write_new(f"new {kill}")
+        self.assertIn("620 records with those of earlier runs", self.append().stdout)
+        self.assertIn("an earlier run has appended 620 records", self.append().stdout)
+        self.assertEqual([value for value in self.values() if value.startswith("old")], old(range(600)))
+        self.assertEqual([value for value in self.values() if value.startswith("new")], ["new", *(f"new {kill}" for kill in range(KILLS))])
+        self.assertEqual(self.values(1), old(range(1000, 1020)))
+        self.assertEqual((self.cluster.committed("billing"), self.cluster.settings("orders")), ({("orders", 0): (1, "")}, {}))
+
+    def test_all_that_a_wrong_retention_has_deleted_comes_back(self):
+        self.write(range(40))
+        self.back_up()
+        self.cluster.delete_records("orders", 0, 10)  # before the accident
+        self.back_up()
+        self.cluster.set("orders", "retention.ms", HOUR_MS)
+        for start, end in ((25, 60), (55, 80), (73, 90)):
+            self.write(range(self.cluster.offset("orders", 0), end))
+            self.back_up()
+            self.cluster.delete_records("orders", 0, start)
+        self.cluster.set("orders", "retention.ms", WEEK_MS)
+        self.back_up()
+        self.assertRegex(self.append(expected=EXIT_CANNOT_START).stderr, "63 records of its last deletion, and 10 of earlier ones")
+        self.assertIn("63 records that it has deleted", self.append("--last-deletion").stdout)
+        self.assertEqual(self.values(), old([*range(73, 90), *range(10, 73)]))
+        self.append("--last-deletion")
+        self.append("--from-offset", 5)
+        self.assertEqual(self.values(), old([*range(73, 90), *range(10, 73), *range(5, 10)]))
+
+    def test_records_that_the_backup_never_got_are_named(self):
+        self.write(range(20))
+        self.back_up()
+        self.write(range(20, 40))
+        self.cluster.delete_records("orders", 0, 30)
+        self.assertIn("has also deleted 10 later offsets", self.append("--dry-run").stderr)
+        self.back_up("--accept-gaps")
+        self.assertIn("offsets 20 to 29", self.append(expected=EXIT_GAP).stderr)
+        self.append("--accept-gaps")
+        self.assertEqual(self.values(), old([*range(30, 40), *range(20)]))
+
+    def test_a_second_deletion_leads_to_the_first(self):
+        self.write(range(20))
+        first = self.back_up()
+        self.create_again()
+        self.back_up()
+        self.create_again()
+        self.back_up()
+        self.assertIn("an even earlier topic orders is last in --at", self.append().stderr)
+        self.append()
+        self.assertEqual(self.values(), ["new", "new"])
+        self.append("--at", first)
+        self.assertEqual(self.values(), ["new", "new", *old(range(20))])
+
+    def test_records_of_a_restore_are_not_appended_again(self):
+        self.write(range(20))
+        self.back_up()
+        self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.cluster.delete("orders")
+        self.assertIn("without --append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.restore("--from-offset", 5)
+        self.append()
+        self.assertEqual(self.values(), old([*range(5, 20), *range(5)]))
+
+
+class RefusalTest(AppendTestCase):
+    def test_a_setting_that_would_lose_records_is_named(self):
+        self.lose_topic(age_ms=2 * HOUR_MS)
+        settings = {"retention.ms": (HOUR_MS, -1), "retention.bytes": (5000, -1), "cleanup.policy": ("compact,delete", "delete"),
+                    "message.timestamp.before.max.ms": (HOUR_MS, WEEK_MS), "message.timestamp.type": ("LogAppendTime", "CreateTime")}
+        for name, (wrong, right) in settings.items():
+            with self.subTest(name):
+                self.cluster.set("orders", name, wrong)
+                self.assertIn(f"has {name}={wrong}", self.append(expected=EXIT_CANNOT_START).stderr)
+                self.cluster.set("orders", name, right)
+        self.assertEqual(self.values(), ["new"])
+        self.cluster.grow("orders", 3)
+        self.assertIn("records keep their partition", self.append().stderr)
+
+    def test_a_batch_above_the_limit_is_named_before_any_write(self):
+        self.write(range(2))
+        self.write(range(2, 12))
+        self.back_up()
+        self.create_again()
+        self.cluster.set("orders", "max.message.bytes", 700)
+        refusal = self.append(expected=EXIT_CANNOT_START).stderr
+        self.assertEqual((self.values(), self.cluster.groups()), (["new"], []))
+        self.append("--to-offset", 4)  # only its part of the large batch counts
+        self.cluster.set("orders", "max.message.bytes", re.search(r"max.message.bytes=700, .* batch of (\d+) bytes", refusal)[1])
+        self.append()
+        self.assertEqual(self.values(), ["new", *old(range(12))])
+
+    def test_a_topic_that_was_compacted_needs_another_name(self):
+        self.cluster.set("orders", "cleanup.policy", "compact")
+        self.lose_topic()
+        self.assertIn("old values would replace newer ones", self.append(expected=EXIT_CANNOT_START).stderr)
+
+    def test_a_copy_needs_a_range_and_a_stopped_mirror(self):
+        self.write(range(20))
+        self.back_up()
+        self.source = self.cluster
+        self.cluster = self.target = self.lead("target")
+        mirror = self.start(*self.mirror_args())
+        mirror.wait_for_output("2/2 partitions caught up")
+        self.assertIn("--from-offset 0", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("copy of a running mirror", self.append("--to-offset", 3, expected=EXIT_CANNOT_START).stderr)
+        self.assertEqual(mirror.terminate(), EXIT_DONE)
+        self.append("--to-offset", 3)
+        self.assertEqual(self.values(), old([*range(20), *range(3)]))
+
+    def test_nothing_is_written_without_notes_or_with_damage(self):
+        def refuse(call):
+            response = call.forward()
+            for group in response.get("groups", [response]):
+                group["error"] = GROUP_AUTHORIZATION_FAILED
+            return response
+
+        self.lose_topic()
+        self.cluster.proxy.rules = {OFFSET_FETCH: refuse}
+        self.assertIn("an append needs checkpoints", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.cluster.proxy.rules = {}
+        [path] = [path for path in (self.backup / "data").rglob("*") if path.is_file()]
+        path.write_bytes(path.read_bytes().replace(b"old 99", b"old 9#"))
+        self.append(expected=EXIT_DIVERGENCE)
+        self.assertEqual(self.values(), ["new"])
+
+    def test_flags_that_contradict_each_other(self):
+        for flags in (("--append", "--group", "billing"), ("--append", "--apply-retention"), ("--from-offset", 5, "--to-offset", 5),
+                      ("--from-offset", -1), ("--from-time", "1h ago", "--to-time", "2h ago"), ("--from-time", "latest"), ("--throttle", "fast"),
+                      ("--from-time", "1h ago", "--from-offset", 1)):
+            with self.subTest(flags):
+                self.restore(*flags, expected=EXIT_USAGE)
+        self.assertIn("--topic", self.check(EXIT_USAGE, "restore", self.backup, "--target", self.cluster.address, "--append").stderr)
+
+
+class ResumeTest(AppendTestCase):
+    def test_a_lost_response_is_counted(self):
+        def lose_response():
+            self.write_new()
+            raise ConnectionError
+
+        self.lose_topic(age_ms=2 * HOUR_MS)  # the leader may have forgotten who wrote such records
+        self.after_write(3, lose_response)
+        self.append(*SMALL_REQUESTS, "--threads", 2)
+        self.assertEqual([value for value in self.values() if value != "new"], old(range(100)))
+
+    def test_a_second_run_takes_over_from_a_frozen_one(self):
+        self.lose_topic()
+        self.after_write(2, self.append)
+        self.append(*SMALL_REQUESTS)
+        self.assertEqual(self.values(), ["new", *old(range(100))])
+
+    def test_a_frozen_run_leaves_the_note_of_a_later_append(self):
+        self.lose_topic()
+        self.after_write(1, lambda: [self.append(*flags) for flags in (("--to-offset", 50), ("--from-offset", 50))])
+        self.assertIn("another append", self.append("--to-offset", 50, expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.assertEqual(self.values(), ["new", *old(range(100))])
+
+    def test_it_stops_if_its_checkpoint_was_deleted(self):
+        self.lose_topic()
+        self.kill_after_write(1, "--append")
+        self.assertIn("finish it first", self.append("--to-offset", 90, expected=EXIT_CANNOT_START).stderr)
+        self.cluster.delete_records("orders", 0, 5)
+        stopped = self.append(expected=EXIT_RUNTIME)
+        self.assertIn("cannot be counted", stopped.stderr)
+        self.assertNotIn("resumes", stopped.stderr)
+        self.assertEqual(self.values(), old(range(4, 10)))
+
+    def test_a_batch_that_reaches_a_new_topic_is_not_appended_again(self):
+        def create_again_before(number, calls, call):
+            if next(calls) == number:
+                self.create_again()
+            return call.forward()
+
+        self.lose_topic(count=50)
+        for number, outcome in ((1, EXIT_DONE), (3, EXIT_RUNTIME)):  # nothing can go before the third batch any more
+            with self.subTest(number):
+                self.create_again()
+                self.cluster.proxy.rules = {PRODUCE: partial(create_again_before, number, itertools.count(1))}
+                self.assertNotEqual(self.start(*self.restore_args("--append", *SMALL_REQUESTS)).wait(), EXIT_DONE)
+                self.append(expected=outcome)
+                self.assertEqual(len(set(self.values())), len(self.values()))
+                self.assertEqual(self.values() == ["new", *old(range(50))], outcome == EXIT_DONE)
+
+    def test_it_begins_again_in_a_new_topic_without_its_batches(self):
+        def create_again(partitions):
+            self.create_again(partitions)
+            raise ConnectionError
+
+        self.lose_topic(count=10)
+        for partitions in (2, 1):
+            with self.subTest(partitions=partitions):
+                self.create_again()
+                self.after_write(1, partial(create_again, partitions))
+                self.assertIn("deleted and created again", self.append(expected=EXIT_RUNTIME).stderr)
+                self.cluster.grow("orders", 3)
+                self.append()
+                self.assertEqual(self.values(), ["new", *old(range(10))])
+
+    def test_it_resumes_no_records_that_were_restored_since(self):
+        self.lose_topic(count=20)
+        self.create_empty()
+        self.kill_before_first_write("--append")
+        self.restore()
+        self.assertRegex(self.append(expected=EXIT_CANNOT_START).stderr, f"restored since.*{NOTES_GROUP}")
+        self.cluster.delete_group(NOTES_GROUP)
+        self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.assertEqual(self.values(), old(range(20)))
+
+    def test_it_resumes_after_a_restore_of_other_records(self):
+        self.lose_topic(count=20)
+        self.create_empty()
+        self.kill_before_first_write("--append", "--to-offset", 10)
+        self.restore("--from-offset", 10)
+        self.append("--to-offset", 10)
+        self.assertEqual(self.values(), old([*range(10, 20), *range(10)]))
+
+    def test_a_change_before_the_end_is_no_success(self):
+        acts = {"has deleted appended records": partial(self.cluster.delete_records, "orders", 0, 2),
+                "retention.ms": partial(self.cluster.set, "orders", "retention.ms", HOUR_MS),
+                "cleanup.policy": partial(self.cluster.set, "orders", "cleanup.policy", "compact")}
+        self.lose_topic(count=10, age_ms=2 * HOUR_MS)
+        for words, act in acts.items():
+            with self.subTest(words):
+                self.create_again()
+                self.after_write(1, act)
+                self.assertIn(words, self.append(expected=EXIT_DIVERGENCE).stderr)
+                if "deleted" in words:
+                    self.append()
+                    self.assertEqual(self.values(), old([*range(1, 10), 0]))
+                else:
+                    self.assertIn(words, self.append(expected=EXIT_DIVERGENCE).stderr)
+
+
+class RangeTest(AppendTestCase):
+    def test_a_range_chooses_the_records(self):
+        for hours in range(5, 0, -1):
+            self.write(range(50 - 10 * hours, 60 - 10 * hours), age_ms=hours * HOUR_MS)
+        self.cluster.commit("billing", "orders", 0, 25)
+        self.back_up()
+        ranges = {("--from-offset", 13): range(13, 50), ("--to-offset", 27): range(27), ("--from-offset", 12, "--to-offset", 14): range(12, 14),
+                  ("--from-time", "270 minutes ago", "--to-time", "150 minutes ago"): range(10, 30),
+                  ("--from-offset", 35, "--to-time", "now"): range(35, 50)}
+        for number, ((flags, numbers), appends) in enumerate(itertools.product(ranges.items(), (False, True))):
+            with self.subTest(flags, appends=appends):
+                name = f"copy{number}"
+                if appends:
+                    self.cluster.create(name, 2)
+                    self.write_new(topic=name)
+                self.restore(*flags, "--rename", f"orders={name}", *(["--append"] if appends else ["--group", "billing"]))
+                self.assertEqual(self.values(topic=name), ["new"] * appends + old(numbers))
+                place = None if appends else (sum(each < 25 for each in numbers), "")
+                self.assertEqual(self.cluster.committed("billing").get((name, 0)), place)
+        self.assertIn("no records for --from-offset 50", self.restore("--from-offset", 50, "--topic-prefix", "x", expected=EXIT_CANNOT_START).stderr)
+
+    def write_hours_ago(self, hours):
+        """The records of 3 hours ago have the numbers 30 to 39."""
+        self.write(range(10 * hours, 10 * hours + 10), age_ms=hours * HOUR_MS)
+
+    def check_appends(self, *steps):
+        """Each step has flags, and the age in hours of the only records that they append."""
+        for flags, hours in steps:
+            before = self.values()
+            self.append(*flags)
+            self.assertEqual(self.values(), before + old(range(10 * hours, 10 * hours + 10)), flags)
+
+    def test_times_choose_among_the_lives_of_a_topic(self):
+        for hours in (7, 5, 3, 1):
+            self.write_hours_ago(hours)
+            self.back_up()
+            self.create_empty()
+        self.write_new()
+        self.assertIn("nothing to append", self.append("--to-time", "8h ago", expected=EXIT_CANNOT_START).stderr)
+        self.check_appends((("--from-time", "6h ago", "--to-time", "4h ago"), 5), (("--to-time", "4h ago"), 7), (("--from-time", "4h ago"), 1),
+                           (("--from-time", "8h ago"), 3))
+
+    def test_times_choose_among_the_deletions_of_a_topic(self):
+        self.write_hours_ago(7)
+        self.back_up()
+        self.create_empty()
+        for hours in (5, 3, 1, 0):
+            self.write_hours_ago(hours)
+        for start in (10, 20, 30):
+            self.back_up()
+            self.cluster.delete_records("orders", 0, start)
+        self.back_up()
+        self.check_appends((("--to-time", "6h ago"), 7), (("--to-time", "4h ago"), 5), (("--from-time", "4h ago", "--to-time", "2h ago"), 3),
+                           (("--to-time", "30 minutes ago"), 1))
+
+    def test_a_restore_keeps_its_range_and_is_never_called_complete(self):
+        self.write(range(100))
+        self.back_up()
+        self.cluster.delete("orders")
+        flags = ("--from-offset", 15, "--to-offset", 85)
+        self.kill_after_write(2, *flags)
+        self.assertIn("was restored with --from-offset 15 --to-offset 85", self.restore(expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("unfinished restore", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.restore(*flags)
+        self.assertEqual(self.values(), old(range(15, 85)))
+        for flag in ("--complete", "--records"):
+            self.check(EXIT_DIVERGENCE, "verify", self.backup, f"kafka://{self.cluster.proxy.address}/orders", flag)
+
+    def test_no_range_is_appended_twice(self):
+        self.lose_topic(count=50)
+        self.append("--from-offset", 20, "--to-offset", 30)
+        self.append("--from-offset", 3, "--to-offset", 7)
+        self.append("--to-offset", 25)
+        self.assertIn("nothing to append", self.append("--from-offset", 3, "--to-offset", 28, expected=EXIT_CANNOT_START).stderr)
+        self.append()
+        self.assertEqual(self.values(), ["new", *old([*range(20, 30), *range(3, 7), *range(3), *range(7, 20), *range(30, 50)])])
+
+    def test_every_restore_has_a_throttle(self):
+        def measure(call):
+            sizes.append(call.request_bytes)
+            return call.forward()
+
+        self.lose_topic(count=300)  # 33 kB in one object
+        self.cluster.proxy.rules = {PRODUCE: measure}
+        target = ("--target", self.cluster.proxy.address, "--topic", "orders")
+        for flags in (("--check",), ("--log-dir", self.backup.with_name("dir")), (*target, "--topic-prefix", "copy."), (*target, "--append")):
+            with self.subTest(flags):
+                sizes, began = [], time.monotonic()
+                self.check(EXIT_DONE, "restore", self.backup, *flags, "--throttle", "50kB/s")
+                self.assertGreater(time.monotonic() - began, 0.5)
+                self.assertEqual(len(sizes) > 1, "--target" in flags)
+        self.assertEqual((self.values(), self.values(topic="copy.orders")), (["new", *old(range(300))], old(range(300))))
+
+
+class PartitionTest(AppendTestCase):
+    def test_one_empty_partition_is_filled_again(self):
+        for partition in (0, 1):
+            self.write(range(20), partition)
+        for _ in range(2):  # the second time it has the note of the first
+            moment = self.back_up()
+            self.cluster.delete_records("orders", 0, self.cluster.offset("orders", 0))
+            self.restore("--at", moment, "--partition", 1, expected=EXIT_CANNOT_START)
+            self.cluster.set("orders", "cleanup.policy", "compact")
+            self.assertIn("cleanup.policy=delete", self.restore("--at", moment, "--partition", 0, expected=EXIT_CANNOT_START).stderr)
+            self.cluster.set("orders", "cleanup.policy", "delete")
+            self.assertIn("gets the settings", self.restore("--at", moment, "--partition", 0).stderr)
+            self.assertEqual([self.values(0), self.values(1)], [old(range(20))] * 2)
+            self.assertIn("applied to 1 topic", self.restore("--partition", 0, "--apply-retention").stdout)
+
+    def test_verify_expects_the_groups_of_other_partitions_unmoved(self):
+        for partition in (0, 1):
+            self.write(range(20), partition)
+            self.cluster.commit("billing", "orders", partition, 10)
+        moment = self.back_up()
+        self.cluster.delete_records("orders", 1, 20)
+        self.restore("--at", moment, "--partition", 1)
+        verify = ("verify", "--complete", self.backup, "--topic", "orders", "--at", moment, "--target", self.cluster.proxy.address)
+        self.assertNotIn("ahead", self.check(EXIT_DIVERGENCE, *verify).stdout)
+        self.check(EXIT_DONE, *verify, "--records")
+        self.cluster.commit("billing", "orders", 0, 15)
+        self.assertIn("orders-0 at offset 15 instead of 10", self.check(EXIT_DIVERGENCE, *verify, "--records").stdout)
+
+    def test_further_partitions_get_the_moment_of_the_first(self):
+        self.write(range(10), partition=1)
+        self.back_up()
+        self.restore("--partition", 0, "--topic-prefix", "copy.")
+        self.write(range(10, 20), partition=1)
+        self.back_up()
+        self.restore("--partition", 1, "--topic-prefix", "copy.")
+        self.assertEqual(self.values(1, "copy.orders"), old(range(10)))

@@ -1,0 +1,39 @@
+"""The requests of an audit do not grow with the topics, partitions and groups, and none of them reads records."""
+
+import collections
+import contextlib
+
+from tests.support.client import Client
+from tests.support.counting_proxy import CountingProxy
+from tests.support.messages import FETCH
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
+
+
+class AuditRequestsTest(ProgramTestCase):
+    def lead(self, name):
+        proxy = self.enterContext(contextlib.closing(CountingProxy()))
+        address = f"127.0.0.1:{proxy.port}"
+        run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", "--advertise", address)
+        proxy.server_port = int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1])
+        return proxy, address
+
+    def test_the_gate_asks_as_often_for_many_as_for_one(self):
+        (source_proxy, source), (target_proxy, target) = self.lead("source"), self.lead("target")
+        client, counts = Client(f"127.0.0.1:{source_proxy.server_port}"), []
+        for numbers, partitions in ((range(1), 1), (range(1, 20), 3)):
+            for number in numbers:
+                client.create(f"t{number}", partitions)
+                for partition in range(partitions):
+                    client.produce(f"t{number}", partition, range(3))
+                    client.commit(f"g{number}", f"t{number}", partition, 1)
+            self.check(EXIT_DONE, "mirror", "--source", source, "--target", target, "--topic", "t.*", "--group", "g.*", "--until", "caught-up")
+            # A proxy may read the mirror's last requests only after its end, so the gate gets a name of its own.
+            config = self.work / "client.properties"
+            config.write_text(f"client.id=gate{partitions}\n")
+            self.check(EXIT_DONE, "verify", "--complete", "-b", source, "--source-config", config, "--target", target, "--target-config", config,
+                       "--topic", "t.*")
+            counts.append(collections.Counter((side, request.api) for side, proxy in (("source", source_proxy), ("target", target_proxy))
+                                              for request in proxy.requests if request.client == f"gate{partitions}"))
+        self.assertEqual({side for side, _ in counts[0]}, {"source", "target"})
+        self.assertNotIn(FETCH, {api for _, api in counts[1]})
+        self.assertEqual(counts[1], counts[0])
