@@ -62,7 +62,7 @@ struct MirrorPosition {
   // Consumers may see records twice: the source has deleted some that had to be counted, so the place may be too early.
   bool may_double = false;
   int64_t doubled = 0;  // records that the target has twice, because its leader had forgotten who writes them
-  int64_t foreign = 0;  // others' records after the checkpoint; if compacted logs were compared, 1 for an unknown last
+  int64_t foreign = 0;  // others' records after the checkpoint; if logs were compared, 1 if the last may be another's
   int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
   Offset ahead_from;    // with kAhead: where the target's own records begin
   // With kAhead, after a link.

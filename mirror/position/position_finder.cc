@@ -1,9 +1,11 @@
 #include "mirror/position/position_finder.h"
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -71,6 +73,7 @@ struct Search {
   std::optional<Offset> from;        // the log's first record from the oldest timestamp on; nullopt: not known
   std::vector<Offset> after_row;     // where the whole row of records ends, each time that it is there
   std::optional<Offset> after_last;  // where the last one found ends, if compaction removed others
+  size_t missing_at_end = 0;         // records of the row after that one
   bool has_last = false;             // the last record of the row is the one that was found last
   bool begins_with_end = false;      // the records up to `after_last` are just the row's last ones
   bool has_all = false;              // the records, in their order, though others may lie between them
@@ -112,6 +115,7 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
       search.begins_with_end = search.has_last && !had_last && first.size() <= records.size() &&
                                std::equal(first.rbegin(), first.rend(), records.rbegin());
       search.after_last = record.offset + 1;
+      search.missing_at_end = records.size() - last_place - 1;
     });
     if (!visited.ok()) co_return visited;
     const RecordBatchView batch = next->view;
@@ -131,6 +135,105 @@ asio::awaitable<absl::StatusOr<bool>> RepeatsBefore(PartitionReader& reader, Top
   const Offset from = std::max(start, end + -kComparedOffsets.back());
   SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(reader, std::move(partition), row, 2, from));
   co_return search.after_row.size() > 1;
+}
+
+// Returns the offset after the last of `records`. nullopt: from `start` on the log lacks one of them or has it twice,
+// or they skip a record of the log. REQUIRES: there are records.
+asio::awaitable<absl::StatusOr<std::optional<Offset>>> FollowUniqueRecords(
+    PartitionReader& reader, TopicPartition partition, const std::vector<RecordFingerprint>& records, Offset start) {
+  constexpr size_t kNotFound = 0;
+  absl::flat_hash_map<RecordFingerprint, size_t> numbers;  // counted from 1; offsets would count markers too
+  for (const RecordFingerprint& record : records) numbers[record] = kNotFound;
+
+  size_t count = 0;
+  bool are_unique = true;
+  std::optional<Offset> after_last;
+  CommittedBatches batches(reader, std::move(partition), start, kFirstReadBytes);
+  for (;;) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) break;
+    SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords([&](const Record& record) {
+      ++count;
+      const auto found = numbers.find(RecordFingerprint::Of(record));
+      if (found == numbers.end()) return;
+      if (std::exchange(found->second, count) != kNotFound) are_unique = false;
+      if (found->first == records.back()) after_last = record.offset + 1;
+    }));
+    if (!are_unique) co_return std::nullopt;
+  }
+
+  size_t previous = numbers.at(records.front());
+  for (const RecordFingerprint& record : records) {
+    const size_t number = numbers.at(record);
+    if (number == kNotFound || number > previous + 1) co_return std::nullopt;
+    previous = number;
+  }
+  co_return after_last;
+}
+
+// Returns true if compaction explains why the log lacks these records, which would lie from `start` on: it has a hole
+// there that holds them all, and a newer record for each key. A tombstone needs none, because it expires.
+asio::awaitable<absl::StatusOr<bool>> WereCompactedAway(PartitionReader& reader, TopicPartition partition,
+                                                        std::span<const RecordFingerprint> records, Offset start) {
+  if (records.empty()) co_return true;
+  const absl::flat_hash_set<RecordFingerprint> distinct(records.begin(), records.end());
+  absl::flat_hash_set<uint64_t> live_keys;
+  for (const RecordFingerprint& record : records) {
+    if (record.value == 0)
+      live_keys.erase(record.key);
+    else
+      live_keys.insert(record.key);
+  }
+
+  std::optional<Offset> hole_end;
+  CommittedBatches batches(reader, std::move(partition), start, kFirstReadBytes);
+  while (!hole_end || !live_keys.empty()) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) co_return false;
+    SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords([&](const Record& record) {
+      if (!hole_end) hole_end = record.offset;
+      live_keys.erase(RecordFingerprint::Of(record).key);
+    }));
+    if (hole_end && *hole_end - start < std::ssize(distinct)) co_return false;
+  }
+  co_return true;
+}
+
+// Completes `position` from a search for `tail` in compacted logs. A hole is no match: one of the records must be
+// there, and compaction must explain the later ones. Otherwise they may be somebody else's.
+asio::awaitable<absl::StatusOr<MirrorPosition>> PlaceInCompactedLog(PartitionReader& source, TopicPartition from,
+                                                                    std::span<const RecordFingerprint> tail,
+                                                                    const Search& search, MirrorPosition position) {
+  bool is_copy = false;
+  if (search.after_last) {
+    SLIP_CO_ASSIGN_OR_RETURN(
+        is_copy, co_await WereCompactedAway(source, from, tail.last(search.missing_at_end), *search.after_last));
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
+  position.source_next = start;
+  // As in other logs, a copy that ends at the source's start has nothing left to compare.
+  const bool ends_at_start = !search.after_last && position.target_end == start;
+  if (!is_copy && !ends_at_start) {
+    position.question = OpenQuestion::kNoPlace;
+    co_return position;
+  }
+
+  // Of records that came again, compaction leaves only the last ones. Records after them are new, but earlier ones may
+  // be new too. A copy never has more offsets than its source, so it does not reach beyond its own end.
+  const Offset after = search.after_row.empty() ? search.after_last.value_or(start) : search.after_row.front();
+  position.source_next = std::max(start, std::min(after, position.target_end));
+  position.is_jump = true;
+  position.foreign = search.has_last ? 0 : 1;  // too weak a match to overrule a checkpoint
+  co_return position;
+}
+
+MirrorPosition PlaceAfterDuplicates(Offset source_next, MirrorPosition position) {
+  position.source_next = source_next;
+  // A jump never overrules a failback, where an application may have written the same rows again.
+  position.is_jump = true;
+  // After a checkpoint, duplicates with a producer id are those of a second mirror, which the user must hear of.
+  position.foreign = position.producer.producer_id >= 0 ? 1 : 0;
+  return position;
 }
 
 asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader& source, TopicPartition from,
@@ -160,16 +263,13 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
     if (search->after_row.size() > 1 && !is_last) continue;
     const bool target_has_holes = std::ssize(tail.records) < position.target_end - from_offset;
     if (search->has_holes || (target_has_holes && search->has_all && search->has_last)) {
-      // Of records that came again, compaction leaves only the last ones. What is behind them is new, but what is
-      // before them may be new too. A copy never has more offsets than its source, so it does not reach beyond its own
-      // end.
-      const std::optional<Offset> after = search->after_row.empty() ? search->after_last : search->after_row.front();
-      if (!after && !is_last) continue;
-      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
-      position.source_next = std::max(start, std::min(after.value_or(start), position.target_end));
-      position.is_jump = true;
-      position.foreign = search->has_last ? 0 : 1;  // it may also have been compacted away
-      co_return position;
+      if (!search->after_last && !is_last) continue;
+      co_return co_await PlaceInCompactedLog(source, from, tail.records, *search, position);
+    }
+    if (search->after_row.empty() && search->has_last) {
+      SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> after,
+                               co_await FindEndOfDuplicates(source, from, target, to, tail.records, target_end));
+      if (after) co_return PlaceAfterDuplicates(*after, position);
     }
     if (search->after_row.size() == 1) {
       // The source may have deleted other places that had these records.
@@ -229,6 +329,24 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
   if (position.source_next - source_start > position.target_end.value)
     position.question = OpenQuestion::kTargetLacksRecords;
   co_return position;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindEndOfDuplicates(PartitionReader& source, TopicPartition from,
+                                                                           PartitionReader& target, TopicPartition to,
+                                                                           const std::vector<RecordFingerprint>& tail,
+                                                                           Offset target_end) {
+  if (tail.empty()) co_return std::nullopt;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  SLIP_CO_ASSIGN_OR_RETURN(const bool repeats,
+                           co_await RepeatsBefore(target, to, tail.back(), target_start, target_end));
+  if (!repeats) co_return std::nullopt;
+
+  const Timestamp oldest = std::ranges::min(tail, {}, &RecordFingerprint::timestamp).timestamp;
+  SLIP_CO_ASSIGN_OR_RETURN(const Beginning beginning, co_await FindBeginning(source, from, oldest));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
+  const bool may_have_deleted_equal_records = source_start > Offset{0} && beginning.offset <= source_start;
+  if (may_have_deleted_equal_records) co_return std::nullopt;
+  co_return co_await FollowUniqueRecords(source, std::move(from), tail, beginning.offset);
 }
 
 asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source, TopicPartition from, Offset offset,

@@ -5,8 +5,10 @@
 #include <absl/status/statusor.h>
 
 #include <optional>
+#include <vector>
 
 #include "fetcher/client/partition_reader.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "mirror/position/mirror_position.h"
 
 namespace slipstream {
@@ -16,6 +18,14 @@ namespace slipstream {
 // kUnimplemented for records that cannot be read.
 asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& source, TopicPartition from,
                                                             PartitionReader& target, TopicPartition to);
+
+// Returns the source's offset after the target's last record, if that record is a duplicate as a killed MirrorMaker 2
+// leaves them. The source must have each record of `tail` exactly once, and `tail` may step back but skip none:
+// [5 6 7 8 6 7] gives 8. `tail`: the target's records up to `target_end`. Errors as before.
+asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindEndOfDuplicates(PartitionReader& source, TopicPartition from,
+                                                                           PartitionReader& target, TopicPartition to,
+                                                                           const std::vector<RecordFingerprint>& tail,
+                                                                           Offset target_end);
 
 // Returns where a consumer that is at `offset` of the source continues at the target. For offsets that this run of the
 // mirror has not copied itself; the others are in CopiedOffsets. If that place is not certain, because one of the logs

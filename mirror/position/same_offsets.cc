@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/fetched_batches.h"
@@ -11,6 +12,8 @@
 #include "log/status.h"
 #include "mirror/position/failback_position.h"
 #include "mirror/position/lost_commits.h"
+#include "mirror/position/position_finder.h"
+#include "mirror/position/record_stretch.h"
 
 namespace slipstream {
 namespace {
@@ -69,7 +72,17 @@ class BatchRow {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches_.Next());
     if (next == nullptr) co_return nullptr;
     first_ = PrintOfBatch(next->view);
+    batch_ = next;
     co_return &*first_;
+  }
+  // Returns true if that batch has a record with this timestamp. REQUIRES: First has returned one.
+  absl::StatusOr<bool> HasRecordAt(Timestamp timestamp) const {
+    bool has_record = false;
+    std::vector<std::byte> storage;
+    SLIP_RETURN_IF_ERROR(ForEachRecord(batch_->view, batch_->view.base_offset(), storage, [&](const Record& record) {
+      has_record = has_record || record.timestamp == timestamp;
+    }));
+    return has_record;
   }
   void Pop() { first_.reset(); }
   // REQUIRES: First has returned nullptr.
@@ -80,7 +93,20 @@ class BatchRow {
 
   CommittedBatches batches_;
   std::optional<BatchPrint> first_;
+  const CommittedBatch* batch_ = nullptr;  // of `first_`
 };
+
+// Compares the first batches of both rows. Producer ids repeat between clusters, so equal headers are not enough for a
+// cleaned batch. Its timestamp is that of a record which it has or had, and the fuller batch still has that record.
+absl::StatusOr<Likeness> CompareFirstBatches(const BatchRow& source, const BatchPrint& here, const BatchRow& target,
+                                             const BatchPrint& there) {
+  const Likeness likeness = Compare(here, there);
+  if (likeness != Likeness::kSame || here.timestamp == there.timestamp) return likeness;
+  const bool is_source_fuller = here.timestamp > there.timestamp;
+  SLIP_ASSIGN_OR_RETURN(const bool may_be_same,
+                        is_source_fuller ? source.HasRecordAt(there.timestamp) : target.HasRecordAt(here.timestamp));
+  return may_be_same ? Likeness::kSame : Likeness::kUnclear;
+}
 
 struct ComparedRows {
   std::optional<Offset> same_to;     // the end of the last batch that both logs have, before the first one that differs
@@ -111,7 +137,7 @@ asio::awaitable<absl::StatusOr<ComparedRows>> CompareRows(BatchRow source, Batch
       if (there->is_transactional) only_at_target.emplace(there->producer.producer_id, there->producer.producer_epoch);
       target.Pop();
     } else {
-      const Likeness likeness = Compare(*here, *there);
+      SLIP_CO_ASSIGN_OR_RETURN(const Likeness likeness, CompareFirstBatches(source, *here, target, *there));
       if (likeness == Likeness::kDifferent) {
         rows.differs_at = there->base;
         co_return rows;
@@ -145,6 +171,23 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionAtCommonEnd(const Parted
   if (!has_more) co_return position;
   SLIP_CO_ASSIGN_OR_RETURN(position.has_own_end, co_await HasOwnEnd(logs, !position.lost_commits.empty()));
   co_return position;
+}
+
+// Returns true if the target is a copy of MirrorMaker 2 that ends with duplicates. Some of its batches can equal the
+// source's, as those with one record and no producer id do. It then looks like the original of a link.
+asio::awaitable<absl::StatusOr<bool>> IsCopyWithDuplicates(const PartedLogs& logs, const ExactCopyCaller& caller) {
+  constexpr int64_t kTailOffsets = 1'000;
+  const Offset tail_start = std::max(logs.common_end, logs.target_end + -kTailOffsets);
+  SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail, co_await ReadRecords(logs.target, logs.to, tail_start, logs.target_end));
+  SLIP_CO_ASSIGN_OR_RETURN(
+      const std::optional<Offset> after,
+      co_await FindEndOfDuplicates(logs.source, logs.from, logs.target, logs.to, tail.records, logs.target_end));
+  if (!after) co_return false;
+
+  // An idempotent producer that only repeats common rows is an application: these are the target's own records.
+  if (tail.next_producer.producer_id >= 0 && *after <= logs.common_end) co_return false;
+  SLIP_CO_ASSIGN_OR_RETURN(const bool was_linked, co_await caller.was_linked());
+  co_return !was_linked;
 }
 
 // For logs without a common batch: the partition was empty at the failover, or those batches were removed since.
@@ -206,6 +249,10 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
                         source_end, target_start, target_end,      caller.may_be_compacted};
   if (!same_to) co_return co_await PositionWithoutCommonBatch(logs, source_start, caller);
   SLIP_CO_ASSIGN_OR_RETURN(MirrorPosition position, co_await PositionAtCommonEnd(logs));
+  if (position.question == OpenQuestion::kAhead && !position.has_own_end && position.lost_commits.empty()) {
+    SLIP_CO_ASSIGN_OR_RETURN(const bool is_copy, co_await IsCopyWithDuplicates(logs, caller));
+    if (is_copy) co_return std::nullopt;
+  }
   co_return std::optional(std::move(position));
 }
 

@@ -21,7 +21,8 @@ struct ExactCopyCaller {
 
 // Returns where the target continues after the last batch that both logs have at the same offsets. The question is
 // kAhead if the target has records after it, or lost commits. Without such a batch it is kAhead if the caller knows of
-// a link, and the target has records; otherwise the result is nullopt.
+// a link, and the target has records; otherwise the result is nullopt. So it is for a copy of MirrorMaker 2 that ends
+// with duplicates.
 // kUnavailable also while an open transaction hides where they part. `caller` outlives the call.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(PartitionReader& source,
                                                                              TopicPartition from,
