@@ -15,7 +15,7 @@ from typing import NamedTuple
 from tests.kafka.kafka_cluster import KafkaCluster
 from tests.support.kafka_wire import CREATE_TOPICS, OFFSET_COMMIT, PRODUCE, WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.ports import free_port_range
-from tests.support.program_runs import Slipstream, wait_until
+from tests.support.program_runs import Lead, wait_until
 
 KAFKA_VERSION = "4.4.0"
 LOCAL = "127.0.0.1"
@@ -153,10 +153,9 @@ def lead_broker(directory: pathlib.Path, program: pathlib.Path, *flags: object, 
                 advertised_port: int | None = None) -> Iterator[Broker]:
     """Runs `lead` on a new log dir, which is removed afterwards. With `login`, the flags must name a file with the listener's settings."""
     port, log_dir = free_port_range(1), pathlib.Path(tempfile.mkdtemp(prefix="lead-", dir=directory))
-    lead = Slipstream(directory, "lead", "--log-dir", log_dir, "--listen", f"{'SASL_SSL' if login else 'PLAINTEXT'}://{LOCAL}:{port}",
-                      "--advertise", f"{host}:{advertised_port or port}", *flags, command=program)
+    lead = Lead(directory, log_dir, "--advertise", f"{host}:{advertised_port or port}", *flags,
+                listen=f"{'SASL_SSL' if login else 'PLAINTEXT'}://{LOCAL}:{port}", seconds=300, command=program)
     try:
-        lead.wait_for_output("listening on", 300)
         with contextlib.closing(Broker(host, port, log_dir, lead.process.pid, login)) as broker:
             yield broker
     finally:

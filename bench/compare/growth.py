@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from bench.compare.comparison import build_program, keep, memory_mib, process_cpu, report, run_measured
 from bench.compare.follow import peak_rss_mib
 from bench.compare.followed import Followed
-from tests.support.program_runs import Slipstream, program, wait_until
+from tests.support.program_runs import Lead, Slipstream, program, wait_until
 
 HEAD = ["what grows", "command", "CPU-s, small", "CPU-s, large", "factor", "MiB, small", "MiB, large"]
 OFFSET_COMMIT = 8
@@ -43,12 +43,11 @@ PAIRS = {
 
 
 def start_lead(directory: pathlib.Path, name: str, flags: Sequence[str] = ()) -> tuple[Slipstream, str]:
-    lead = Slipstream(directory, "lead", "--log-dir", directory / name, "--listen", "127.0.0.1:0", *flags)
     try:
-        return lead, lead.wait_for_output(r"listening on (\S+)", 60)[1]
-    except AssertionError:
-        lead.kill()
-        raise SystemExit(f"scripts/compare growth: lead does not start: {lead.stderr[-1000:]}") from None
+        lead = Lead(directory, directory / name, *flags)
+    except AssertionError as error:
+        raise SystemExit(f"scripts/compare growth: lead does not start: {str(error)[-1000:]}") from None
+    return lead, lead.address
 
 
 def generate_flags(load: Load) -> list[str]:

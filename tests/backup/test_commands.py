@@ -29,7 +29,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
         self.commit("readers", "orders", 3)
         self.back_up()
         self.restore("--at", before, "--group", "read.*")
-        self.lead(self.restored.name)
+        self.use_leader(self.restored.name)
         self.location = self.home / "of the restored"
         self.back_up()
         self.restore()
@@ -50,7 +50,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
 
     def test_any_number_of_threads_stores_the_same_logs(self):
         self.leader.terminate()
-        self.lead("generated", "--generate", "wide:7:3MB")
+        self.use_leader("generated", "--generate", "wide:7:3MB")
         for threads in (1, 4):
             with self.subTest(threads=threads):
                 self.location = self.home / f"with {threads}"
@@ -62,7 +62,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
 
     def test_a_part_can_be_restored(self):
         self.leader.terminate()
-        self.lead("generated", "--generate", "wide:3:100KB", "--generate", "other:1:1KB")
+        self.use_leader("generated", "--generate", "wide:3:100KB", "--generate", "other:1:1KB")
         self.back_up()
         self.restore("--topic", "wide", "--partition", 2)
         self.assertEqual([path.name for path in self.restored.glob("*/")], ["wide-2"])
@@ -72,11 +72,11 @@ class BackupCommandsTest(LeaderBackupTestCase):
 
     def test_a_truncated_source_begins_a_branch(self):
         self.leader.terminate()
-        self.lead("generated", "--generate", "cut:1:2MB")
+        self.use_leader("generated", "--generate", "cut:1:2MB")
         before = self.back_up()
         self.leader.terminate()
         old = read_log(self.home / "generated" / "cut-0")
-        self.lead("generated", "--cut", "cut:500KB", "--generate", "cut:1:1MB", "--generate-epochs", 1)
+        self.use_leader("generated", "--cut", "cut:500KB", "--generate", "cut:1:1MB", "--generate-epochs", 1)
         self.back_up()
         self.restore("--at", before)
         self.assertEqual(read_log(self.restored / "cut-0"), old)
@@ -93,7 +93,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
         self.leader.terminate()
         subprocess.run(["cp", "-r", self.home / "source", self.home / "twin"], check=True)
         for name in ("source", "twin"):
-            self.lead(name)
+            self.use_leader(name)
             self.produce("orders", name.ljust(10))
             self.back_up()
             self.restore()
@@ -102,7 +102,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
 
     def test_the_retention_is_stored_although_the_source_calls_it_a_default(self):
         self.leader.terminate()
-        self.lead("yearly", "--generate", "ledger:1:1KB", "--property", "log.retention.hours=8760", "--property", "retention.bytes=5GB")
+        self.use_leader("yearly", "--generate", "ledger:1:1KB", "--property", "log.retention.hours=8760", "--property", "retention.bytes=5GB")
         self.back_up()
         self.restore()
         script = self.check(EXIT_DONE, self.restored / "slipstream-apply-retention.sh", "echo", command="sh")
@@ -203,7 +203,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
         self.assert_one_line(EXIT_CANNOT_START, ["is not empty"], "restore", self.location, "--log-dir", self.home / "source")
         self.assert_one_line(EXIT_USAGE, ["--keep 30d"], "backup", "prune", self.location)
         self.assert_one_line(EXIT_USAGE, ["--keep", "after list or prune"], "backup", "--keep", "1d", "prune", self.location)
-        self.lead("another", "--generate", "orders:1:1KB")
+        self.use_leader("another", "--generate", "orders:1:1KB")
         self.assert_one_line(EXIT_CANNOT_START, ["is the backup of cluster"], *self.backup_args())
 
 
@@ -232,8 +232,7 @@ class OldFormatTest(LeaderBackupTestCase):
         self.add_internal_topics()
         proxy = self.enterContext(contextlib.closing(Proxy()))
         proxy.release, proxy.rules = "2.4", {FETCH: convert_internal_topics}
-        self.lead("source", "--advertise", proxy.address)
-        proxy.connect_to(int(self.address.rpartition(":")[2]))
+        self.use_leader("source", proxy=proxy)
         self.address = proxy.address
         for offset in (1, 2):  # the second run continues the backup
             self.commit("readers", "orders", offset)

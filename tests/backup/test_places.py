@@ -88,8 +88,7 @@ class PlacesTest(LeaderBackupTestCase):
             for args in commands:
                 self.check(EXIT_DONE, *args, **options)
             self.check(EXIT_DONE, "restore", self.location, "--log-dir", own / "restored" / str(number), **options)
-            lead = self.start("lead", "--log-dir", own / "led", "--listen", "127.0.0.1:0", "--generate", f"led-{number}:1:1KB", **options)
-            lead.wait_for_output("listening on")
+            lead = self.lead(own / "led", "--generate", f"led-{number}:1:1KB", **options)
             lead.kill()
             self.assertEqual([path for path in [*own.rglob("*"), *volume.rglob("*")] if path.stat().st_uid != NOBODY], [])
 

@@ -151,7 +151,7 @@ class ScrubTest(RestoreTestCase):
         self.leader.terminate()
         log = source.read_bytes()
         source.write_bytes(log[12 + int.from_bytes(log[8:12], "big"):])  # as compaction does: the log still starts at 0
-        self.lead("source")
+        self.use_leader("source")
         for flags, stays in (((), True), (("--recopy-compacted",), False)):
             time.sleep(1)
             self.back_up("--keep", "1s", *flags)

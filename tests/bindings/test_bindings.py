@@ -35,8 +35,8 @@ class BindingsTest(ProgramTestCase):
         self.assertEqual(sources, {"registry+https://github.com/rust-lang/crates.io-index"})
 
     def test_example_follower_copies_and_describes(self):
-        source = self.start("lead", "--log-dir", self.work / "source", "--listen", "127.0.0.1:0")
-        client = Client(source.wait_for_output(r"listening on (\S+)\n")[1])
+        source = self.lead("source")
+        client = Client(source.address)
         client.create("orders")
         client.set("orders", "segment.ms", 3_600_000)
         client.produce("orders", 0, range(5))

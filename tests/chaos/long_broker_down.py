@@ -74,8 +74,8 @@ class Case:
 
     def __init__(self, test: "BrokerDownTest", topic: str, absent: int, has_producer_id: bool) -> None:
         self._test, self._watch, self._target, self._topic, self._absent = test, test.watch, test.target, topic, absent
-        self.lead = test.start("lead", "--log-dir", test.work / f"{topic}-source", "--listen", "127.0.0.1:0")
-        self._source = Client(self.lead.wait_for_output(r"listening on (\S+)\n", PATIENCE_SECONDS)[1])
+        self.lead = test.lead(f"{topic}-source", seconds=PATIENCE_SECONDS)
+        self._source = Client(self.lead.address)
         self._source.create_topic(topic, PARTITIONS, {"min.insync.replicas": 2})
         self._producer_id = next(PRODUCER_IDS) if has_producer_id else -1
         self._sequence = 0

@@ -54,9 +54,8 @@ class DiskTestCase(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
         cls.leader_dir = cls.work / "leader"
-        leader = cls.start("lead", "--log-dir", cls.leader_dir, "--listen", "127.0.0.1:0", "--generate", cls.generate,
-                           "--generate-batch-bytes", "20000")
-        cls.address = leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        leader = cls.lead(cls.leader_dir, "--generate", cls.generate, "--generate-batch-bytes", "20000")
+        cls.address = leader.address
         cls.leader_ends = copied_end_offsets(cls.leader_dir, "t")
 
     def new_disk(self, name, megabytes, kind=Disk, **options):

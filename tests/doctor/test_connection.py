@@ -33,10 +33,6 @@ def serve_versions(server, versions):
 
 
 class DoctorTest(ProgramTestCase):
-    def lead(self, name, *arguments, listen="127.0.0.1:0"):
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", listen, *arguments)
-        return run, run.wait_for_output(r"listening on (\S+)")[1]
-
     def write(self, name, *lines):
         path = self.work / name
         path.write_text("\n".join(lines))
@@ -57,7 +53,7 @@ class DoctorTest(ProgramTestCase):
             self.assertIn(word, found[check][1])
 
     def test_a_healthy_cluster(self):
-        _, address = self.lead("healthy", "--generate", "orders:2:10KB", "--generate", "other:1:10KB")
+        address = self.lead("healthy", "--generate", "orders:2:10KB", "--generate", "other:1:10KB").address
         found = self.examine(EXIT_DONE, address, "--topic", "orders", "--log-dir", self.work)
         for check in ("port", "versions", "cluster", "brokers", "read", "clock", "rate"):
             self.assert_found(found, check, "ok")
@@ -65,7 +61,7 @@ class DoctorTest(ProgramTestCase):
         self.assert_found(self.examine(EXIT_DONE, address, "--topic", "ordres"), "topics", "warning", "did you mean 'orders'?")
 
     def test_one_bootstrap_server_is_enough(self):
-        _, address = self.lead("one")
+        address = self.lead("one").address
         deaf = socket.socket()  # bound, but it does not listen
         self.addCleanup(deaf.close)
         deaf.bind(("127.0.0.1", 0))
@@ -76,9 +72,9 @@ class DoctorTest(ProgramTestCase):
         self.assertRegex(run.stdout, rf"(?m)^warning  port: cannot connect to {closed}: Connection refused: ")
 
     def test_a_wrong_password(self):
-        _, address = self.lead("secured", "--config", self.write(
+        address = self.lead("secured", "--config", self.write(
             "lead.properties", "sasl.enabled.mechanisms=PLAIN", f'sasl.jaas.config={PLAIN} user_alice="right";'),
-            listen="SASL_PLAINTEXT://127.0.0.1:0")
+            listen="SASL_PLAINTEXT://127.0.0.1:0").address
         for password, code, result in (("right", EXIT_DONE, "ok"), ("canary", EXIT_AUTHENTICATION, "failed")):
             config = self.write(f"{password}.properties", "security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN",
                                 "sasl.username=alice", f"sasl.password={password}")
@@ -88,7 +84,8 @@ class DoctorTest(ProgramTestCase):
         self.assert_found(self.examine(EXIT_CANNOT_START, address), "cluster", "failed", "does this port want TLS or SASL?")
 
     def test_a_clock_that_is_behind_that_of_the_records(self):
-        leader, address = self.lead("future", "--generate", "t:1:10KB")
+        leader = self.lead("future", "--generate", "t:1:10KB")
+        address = leader.address
         leader.terminate()
         log, = (self.work / "future").glob("t-0/*.log")
         content = bytearray(log.read_bytes())
@@ -98,7 +95,7 @@ class DoctorTest(ProgramTestCase):
         # The CRC is wrong now. It matters only to those who read the records.
         content[field] = (int.from_bytes(content[field], "big") + 2 * HOUR_MS).to_bytes(8, "big")
         log.write_bytes(content)
-        _, address = self.lead("future")
+        address = self.lead("future").address
         self.assert_found(self.examine(EXIT_DONE, address), "clock", "warning", "this machine is 1h59m", "behind", "t-0", "check both clocks")
 
     def test_a_certificate_that_is_not_valid_yet(self):
@@ -114,8 +111,8 @@ class DoctorTest(ProgramTestCase):
                         "-startdate 20980101000000Z -enddate 20990101000000Z"):
             subprocess.run(["openssl", *command.split()], cwd=files, check=True, capture_output=True)
         identity = self.write("identity.pem", (files / "later.pem").read_text(), (files / "key.pem").read_text())
-        _, address = self.lead("later", "--config", self.write("tls.properties", f"ssl.keystore.location={identity}"),
-                               listen="SSL://127.0.0.1:0")
+        address = self.lead("later", "--config", self.write("tls.properties", f"ssl.keystore.location={identity}"),
+                               listen="SSL://127.0.0.1:0").address
         config = self.write("later.properties", "security.protocol=SSL", f"ssl.truststore.location={files / 'later.pem'}")
         found = self.examine(EXIT_AUTHENTICATION, address, "--config", config)
         self.assert_found(found, "TLS", "failed", "not valid yet: is this machine's clock right?")
@@ -152,8 +149,8 @@ class DoctorTest(ProgramTestCase):
         return {(line["cluster"], line["check"]): (line["result"], line["text"]) for line in checks}
 
     def test_both_clusters_of_a_mirror(self):
-        _, east = self.lead("east", "--generate", "orders:2:10KB", "--generate", "other:1:10KB")
-        _, west = self.lead("west", "--generate", "east.orders:2:10KB")
+        east = self.lead("east", "--generate", "orders:2:10KB", "--generate", "other:1:10KB").address
+        west = self.lead("west", "--generate", "east.orders:2:10KB").address
         clusters = f"east.bootstrap.servers = {east}", f"west.bootstrap.servers = {west}"
         found = self.examine_mirror(EXIT_DONE, *clusters, "topics = orders, other")
         self.assert_found(found, ("east", "topics"), "ok", "to copy: 2, partitions: 3")
@@ -169,7 +166,7 @@ class DoctorTest(ProgramTestCase):
         self.assertEqual(len(list((self.work / "west").glob("*-[0-9]"))), 2)  # it has created nothing
 
     def test_a_mirror_whose_target_is_down(self):
-        _, east = self.lead("alone", "--generate", "orders:1:10KB")
+        east = self.lead("alone", "--generate", "orders:1:10KB").address
         deaf = socket.socket()  # keeps the port from others, and does not listen
         self.addCleanup(deaf.close)
         deaf.bind(("127.0.0.1", 0))

@@ -23,7 +23,7 @@ class PlanTest(MoveTestCase):
         return sum(segment.stat().st_size for segment in self.source.log_dir.glob(f"{topic}-*/*.log"))
 
     def test_a_plain_move_ends_with_size_and_time(self):
-        self.source = self.lead("large", "--generate", "orders:3:30MB")
+        self.source = self.new_cluster("large", "--generate", "orders:3:30MB")
         plan = self.plan("--throttle", "1MB/s")
         self.assertEqual({line["result"] for line in plan}, {"ok"})
         size, time = plan[-2:]
@@ -82,7 +82,7 @@ class PlanTest(MoveTestCase):
         self.assertEqual(requests, {True: 6})  # the defaults, three tries, and each refused setting alone
 
     def test_a_copy_that_would_keep_less_fails_unless_chosen(self):
-        self.target = self.lead("hosted", "--property", f"log.retention.ms={WEEK}")
+        self.target = self.new_cluster("hosted", "--property", f"log.retention.ms={WEEK}")
         self.target.create("present")
         for topic in "missing", "present":
             self.add(topic, retention_ms=NINETY_DAYS, segment_ms=700_000)

@@ -14,11 +14,9 @@ class SecondFetcherTest(ProgramTestCase):
         proxy = TcpProxy(0)
         self.addCleanup(proxy.close)
         proxy.delay, proxy.delays_first = 0.05, is_far
-        address = f"127.0.0.1:{proxy.port}"
+        address = proxy.address
         self.leader_dir, self.copy, self.config = (self.work / f"{name}-{part}" for part in ("leader", "copy", "config"))
-        self.lead = self.start("lead", "--log-dir", self.leader_dir, "--listen", "127.0.0.1:0", "--advertise", address,
-                               "--generate", f"orders:{PARTITIONS}:160M", *lead_flags)
-        proxy.server_port = int(self.lead.wait_for_output(r"listening on \S+:(\d+)")[1])
+        self.leader = self.lead(self.leader_dir, "--generate", f"orders:{PARTITIONS}:160M", *lead_flags, proxy=proxy)
         self.config.write_text(settings)
         self.follow = self.start("follow", "--bootstrap-server", address, "--topic", "orders", "--log-dir", self.copy, "--config", self.config,
                                  "--format", "json", "--property", "progress.interval.ms=20", "--property", "log.write.mode=buffered",
@@ -37,7 +35,7 @@ class SecondFetcherTest(ProgramTestCase):
     def assert_copies_all(self):
         # Partitions of a leader that counts as lost are not caught up.
         self.wait_while_running(self.follow, lambda: self.last_progress(self.follow, "caught_up") == PARTITIONS, "the whole copy", 0.05)
-        self.assertEqual((self.follow.terminate(), self.lead.terminate()), (EXIT_DONE, EXIT_DONE))
+        self.assertEqual((self.follow.terminate(), self.leader.terminate()), (EXIT_DONE, EXIT_DONE))
         for partition in range(PARTITIONS):
             [theirs], [ours] = ((directory / f"orders-{partition}").glob("*.log") for directory in (self.leader_dir, self.copy))
             self.assertTrue(theirs.read_bytes() == ours.read_bytes(), ours)

@@ -15,7 +15,7 @@ class GroupsTest(MoveTestCase):
         self.source.commit("billing", "orders", 0, 4)
         for release in None, "2.4":
             with self.subTest(release=release):
-                self.target = self.lead(f"kfake-{release}")
+                self.target = self.new_cluster(f"kfake-{release}")
                 self.target.proxy.release = release
                 act_as_kfake(self.target.proxy)
                 self.assertEqual(self.mirror("--group", "billing").complaints, [])
@@ -85,7 +85,7 @@ class IgnoredValidationTest(MoveTestCase):
     def test_a_mirror_gets_all_partitions(self):
         for lacks in set(), {ADD_PARTITIONS}:
             with self.subTest(lacks=lacks):
-                self.target = self.lead(f"tansu-{len(lacks)}")
+                self.target = self.new_cluster(f"tansu-{len(lacks)}")
                 self.target.proxy.lacks = lacks
                 act_as_tansu(self.target.proxy)
                 self.mirror()

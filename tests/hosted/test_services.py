@@ -25,7 +25,7 @@ LINES = [f"{number:>1000}" for number in range(3000)]
 
 class EventHubsTest(MoveTestCase):
     def setUp(self):
-        self.source, self.target = self.lead("source"), self.lead("hub", "--property", "log.message.timestamp.type=LogAppendTime")
+        self.source, self.target = self.new_cluster("source"), self.new_cluster("hub", "--property", "log.message.timestamp.type=LogAppendTime")
         self.source.create("orders")
 
     def assert_mirror_and_restore_copy(self, *extra):
@@ -67,7 +67,7 @@ class EventHubsTest(MoveTestCase):
         self.assert_copied()
 
     def test_append_times_of_a_source_are_kept(self):
-        self.source = self.lead("stamping", "--property", "log.message.timestamp.type=LogAppendTime")
+        self.source = self.new_cluster("stamping", "--property", "log.message.timestamp.type=LogAppendTime")
         self.source.create("orders")
         EventHubs(self.source.proxy)
         self.source.produce("orders", 0, range(10))
@@ -144,7 +144,7 @@ class OtherServicesTest(MoveTestCase):
         self.assertEqual(self.target.committed(positions)["orders", 0][0], 10)
 
     def test_tombstones_that_redpanda_keeps_for_ever_stay_in_copies(self):
-        self.source = self.lead("redpanda", "--property", f"log.retention.ms={NINETY_DAYS}")
+        self.source = self.new_cluster("redpanda", "--property", f"log.retention.ms={NINETY_DAYS}")
         self.source.create("orders")
         self.source.set("orders", "cleanup.policy", "compact,delete")
         self.source.produce("orders", 0, range(10))

@@ -24,13 +24,9 @@ def delete_records(address, topic, partition, before):
 class AuditStatusTest(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.source = cls.lead("source", "--generate", "orders:2:100KB", "--generate", "shared:4:100KB")
-        cls.target = cls.lead("target")
+        cls.source = cls.lead("source", "--generate", "orders:2:100KB", "--generate", "shared:4:100KB").address
+        cls.target = cls.lead("target").address
         cls.mirror = ("mirror", "--source", cls.source, "--target", cls.target)
-
-    @classmethod
-    def lead(cls, name, *flags):
-        return cls.start("lead", "--log-dir", cls.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
 
     def serve(self, *command):
         """Returns a run and the address of its page."""

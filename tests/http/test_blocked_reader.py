@@ -44,12 +44,8 @@ class BlockedReaderTest(ProgramTestCase):
         self.addCleanup(run.kill)
         return run, pipe
 
-    def lead(self, name, *arguments):
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *arguments)
-        return run.wait_for_output(r"listening on (\S+)")[1]
-
     def test_follow_copies_and_ends_though_nobody_reads(self):
-        source = self.lead("followed", "--generate", "t:1:100KB")
+        source = self.lead("followed", "--generate", "t:1:100KB").address
         run, _ = self.start_unread("follow", "--bootstrap-server", source, "--topic", "t", "--log-dir", self.work / "copy",
                                    "--property", "progress.interval.ms=10ms")
         wait_until(lambda: (self.work / "copy" / "t-0").exists() and copied_end_offset(self.work / "copy" / "t-0") > 0, "it copies", 30)
@@ -58,7 +54,7 @@ class BlockedReaderTest(ProgramTestCase):
         self.assertTrue((self.work / "copy" / ".kafka_cleanshutdown").exists())
 
     def test_mirror_copies_and_ends_though_nobody_reads(self):
-        source, target = self.lead("mirrored", "--generate", "t:1:100KB"), self.lead("target")
+        source, target = self.lead("mirrored", "--generate", "t:1:100KB").address, self.lead("target").address
         run, _ = self.start_unread("mirror", "--source", source, "--target", target, "--topic", "t")
         wait_until(lambda: (self.work / "target" / "t-0").exists() and copied_end_offset(self.work / "target" / "t-0") > 0, "it copies", 30)
         run.send_signal(signal.SIGTERM)
@@ -74,7 +70,7 @@ class BlockedReaderTest(ProgramTestCase):
         self.assertEqual(run.wait(20), EXIT_DONE)
 
     def test_a_late_reader_gets_every_line_and_the_totals(self):
-        source = self.lead("late", "--generate", "t:1:100KB")
+        source = self.lead("late", "--generate", "t:1:100KB").address
         run, pipe = self.start_unread("follow", "--bootstrap-server", source, "--topic", "t", "--log-dir", self.work / "late-copy", "--format",
                                       "json", "--until", "caught-up", "--property", "progress.interval.ms=10ms")
         wait_until(lambda: (self.work / "late-copy" / ".kafka_cleanshutdown").exists(), "the copy is complete", 30)

@@ -17,16 +17,16 @@ METRIC = re.compile(r'([a-z_]+)(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? -?[0-9.e+
 class HttpTest(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.source, cls.source_address = cls.lead("source", f"127.0.0.1:{free_port_range(1)}", "orders:3:1MB", "other:1:1MB", "clash:1:100KB")
-        cls.target, cls.target_address = cls.lead("target", "127.0.0.1:0", "clash:1:200KB")
+        cls.source = cls.lead_with_http("source", f"127.0.0.1:{free_port_range(1)}", "orders:3:1MB", "other:1:1MB", "clash:1:100KB")
+        cls.source_address = cls.source.address
+        cls.target = cls.lead_with_http("target", "127.0.0.1:0", "clash:1:200KB")
+        cls.target_address = cls.target.address
         cls.mirror = cls.start("mirror", "--source", cls.source_address, "--target", cls.target_address, "--topic", "orders,other",
                                "--http", "127.0.0.1:0")
 
     @classmethod
-    def lead(cls, name, listen, *topics):
-        generate = [word for topic in topics for word in ("--generate", topic)]
-        run = cls.start("lead", "--log-dir", cls.work / name, "--listen", listen, "--http", "127.0.0.1:0", *generate)
-        return run, run.wait_for_output(r"listening on (\S+)")[1]
+    def lead_with_http(cls, name, listen, *topics):
+        return cls.lead(name, "--http", "127.0.0.1:0", *(f"--generate={topic}" for topic in topics), listen=listen)
 
     @staticmethod
     def http(run):
@@ -123,7 +123,7 @@ class HttpTest(ProgramTestCase):
         self.assertEqual([before[name]["state"] for name in ("orders-0", "other-0")], ["running", "paused"])
         # The source stops, and comes back with more records.
         self.assertEqual(self.source.terminate(), EXIT_DONE, str(self.source))
-        type(self).source, _ = self.lead("source", self.source_address, "orders:3:1MB", "other:1:1MB")
+        type(self).source = self.lead_with_http("source", self.source_address, "orders:3:1MB", "other:1:1MB")
         wait_until(lambda: all(self.states(self.mirror)[name]["source_offset"] == self.states(self.source)[name]["log_end_offset"]
                                for name in ("orders-0", "orders-1", "orders-2")), lambda: str(self.mirror), 60)
         paused = self.states(self.mirror)["other-0"]
@@ -138,9 +138,10 @@ class HttpTest(ProgramTestCase):
         self.assertRegex(compared.stdout, r"^compared 4 partitions, [1-9]\d* records, [1-9][\d.]* MB: identical\n")
 
     def test_verify_says_how_many_records_are_missing(self):
-        full, full_address = self.lead("full", "127.0.0.1:0", "few:1:10KB")
-        empty = self.start("lead", "--log-dir", self.work / "empty", "--listen", "127.0.0.1:0", "--auto-create")
-        empty_address = empty.wait_for_output(r"listening on (\S+)")[1]
+        full = self.lead_with_http("full", "127.0.0.1:0", "few:1:10KB")
+        full_address = full.address
+        empty = self.lead("empty", "--auto-create")
+        empty_address = empty.address
         self.check(EXIT_DONE, "produce", "--bootstrap-server", empty_address, "--topic", "few")  # no line, but the topic
         records = self.states(full)["few-0"]["log_end_offset"]
         self.assert_one_line(EXIT_DIVERGENCE, [f"A has {records} more records, B ends at 0"], "verify", "--records", "--max-lag", "0",

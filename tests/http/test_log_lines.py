@@ -7,16 +7,12 @@ from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, ProgramTest
 
 
 class LogLinesTest(ProgramTestCase):
-    def lead(self, name, *arguments):
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *arguments)
-        return run.wait_for_output(r"listening on (\S+)")[1]
-
     def test_a_quiet_run_prints_only_on_stderr(self):
-        address = self.lead("leader", "--generate", "t:1:10KB")
+        address = self.lead("leader", "--generate", "t:1:10KB").address
         follow = ["follow", "--bootstrap-server", address, "--topic", "t", "--until", "caught-up"]
         self.assertIn("caught up", self.check(EXIT_DONE, *follow, "--log-dir", self.work / "told").stdout)
         self.assertEqual(self.check(EXIT_DONE, *follow, "--log-dir", self.work / "quiet", "--quiet").output, "")
-        mirror = ["mirror", "--source", address, "--target", self.lead("target"), "--topic", "t", "--dry-run"]
+        mirror = ["mirror", "--source", address, "--target", self.lead("target").address, "--topic", "t", "--dry-run"]
         self.assertIn("t (1 partitions)", self.check(EXIT_DONE, *mirror, "--quiet").stdout)  # it was asked for
 
     def test_the_error_that_ends_a_run_has_the_format(self):

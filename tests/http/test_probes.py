@@ -8,14 +8,9 @@ from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
 
 
 class ProbeTest(ProgramTestCase):
-    def lead(self, name, address, *flags):
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", address, *flags)
-        run.wait_for_output("listening")
-        return run
-
     def test_a_cluster_that_is_down_fails_no_liveness_probe(self):
         source, target, *addresses = (f"127.0.0.1:{free_port_range(1)}" for _ in range(5))
-        self.lead("target", target)
+        self.lead("target", listen=target)
         flow = self.work / "flow.properties"
         flow.write_text(f"clusters=a,b\na.bootstrap.servers={source}\nb.bootstrap.servers={target}\na->b.enabled=true\nbootstrap.timeout.ms=none\n")
         reading = ("--bootstrap-server", source, "--topic", "orders", "--property", "bootstrap.timeout.ms=none")
@@ -38,7 +33,7 @@ class ProbeTest(ProgramTestCase):
         self.assertEqual(probes(), {(200, 503)})
         self.assertEqual(count_metric("slipstream_starting 1"), len(runs))
         self.assertIn("still starting", self.check(EXIT_DONE, "status", "--http", addresses[-1]).stdout)
-        leader = self.lead("source", source, "--generate", "orders:2:100kB")
+        leader = self.lead("source", "--generate", "orders:2:100kB", listen=source)
         wait_until(lambda: probes() == {(200, 200)}, lambda: "\n".join(map(str, runs)))
         before = [run.stderr for run in runs]
         leader.kill()

@@ -38,17 +38,14 @@ class Terminal:
 
 
 class ProgressTest(ProgramTestCase):
-    def lead(self, log_dir, *arguments):
-        run = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0", *arguments)
-        self.addCleanup(run.kill)
-        return run.wait_for_output(r"listening on (\S+)")[1]
+    leaders_per_test = True
 
     def setUp(self):
-        work = self.work / self.id()
-        source = self.lead(work / "source", "--generate", "t:1:40MB")
+        work = self.work / self._testMethodName
+        source = self.lead("source", "--generate", "t:1:40MB").address
         slowly = ["--topic", "t", "--throttle", "1MB/s"]
         self.commands = [["follow", "--bootstrap-server", source, "--log-dir", work / "copy", *slowly],
-                         ["mirror", "--source", source, "--target", self.lead(work / "target"), *slowly],
+                         ["mirror", "--source", source, "--target", self.lead("target").address, *slowly],
                          ["backup", "--bootstrap-server", source, "--to", work / "backup", *slowly]]
 
     def test_a_terminal_gets_one_line_that_fits(self):

@@ -42,13 +42,10 @@ def double_log(partition):
 class SubcommandsTest(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.source, cls.source_address = cls.lead("source", "--generate", "few:2:10KB", "--generate", "other:1:10KB")
-        cls.target, cls.target_address = cls.lead("target")
-
-    @classmethod
-    def lead(cls, name, *arguments):
-        run = cls.start("lead", "--log-dir", cls.work / name, "--listen", "127.0.0.1:0", *arguments)
-        return run, run.wait_for_output(r"listening on (\S+)")[1]
+        cls.source = cls.lead("source", "--generate", "few:2:10KB", "--generate", "other:1:10KB")
+        cls.source_address = cls.source.address
+        cls.target = cls.lead("target")
+        cls.target_address = cls.target.address
 
     def test_verify_lists_every_topic_that_the_target_lacks(self):
         self.check(EXIT_DONE, "mirror", "--source", self.source_address, "--target", self.target_address, "--topic", "few",
@@ -61,7 +58,7 @@ class SubcommandsTest(ProgramTestCase):
         self.check(EXIT_DONE, "verify", "--records", *reversed(both))
 
     def test_consume_prints_what_produce_wrote(self):
-        topic = ("--bootstrap-server", self.lead("echo", "--auto-create")[1], "--topic", "echo")
+        topic = ("--bootstrap-server", self.lead("echo", "--auto-create").address, "--topic", "echo")
         subprocess.run([program(), "produce", *topic, "--property", "parse.key=true"], input="a\tone\nb\ttwo\n", text=True, check=True)
         run = self.check(EXIT_DONE, "consume", *topic, "--from-beginning", "--max-messages", 2, "--property", "print.key=true")
         self.assertEqual(run.stdout, "a\tone\nb\ttwo\n")
@@ -70,11 +67,13 @@ class SubcommandsTest(ProgramTestCase):
         """Both sides take writes of their own. `follow` must report that, and not take the copy for complete."""
 
         def write_to(name):
-            run, address = self.lead(name)
+            run = self.lead(name)
+            address = run.address
             subprocess.run([program(), "produce", "--bootstrap-server", address, "--topic", "pay"], input=f"{name}\n", text=True, check=True)
             return run, address
 
-        first, address = self.lead("paid", "--generate", "pay:1:10KB")
+        first = self.lead("paid", "--generate", "pay:1:10KB")
+        address = first.address
         follow = ["follow", "--topic", "pay", "--log-dir", self.work / "paid-copy", "--until", "caught-up", "--bootstrap-server"]
         self.check(EXIT_DONE, *follow, address)
         self.assertEqual(first.terminate(), EXIT_DONE, str(first))
@@ -86,7 +85,7 @@ class SubcommandsTest(ProgramTestCase):
 
     def test_a_copy_without_a_partition_belongs_to_no_cluster(self):
         """A first try with a wrong port copies nothing, so it must not tie the log dir to that cluster."""
-        wrong, right = (self.lead(name, "--generate", f"{name}:1:1KB")[1] for name in ("wrong", "right"))
+        wrong, right = (self.lead(name, "--generate", f"{name}:1:1KB").address for name in ("wrong", "right"))
         flags = ("--topic", "right", "--log-dir", self.work / "first-try", "--until", "caught-up")
         self.check(EXIT_CANNOT_START, "follow", "--bootstrap-server", wrong, *flags)
         self.check(EXIT_DONE, "follow", "--bootstrap-server", right, *flags)
@@ -94,21 +93,21 @@ class SubcommandsTest(ProgramTestCase):
         self.assertIn("this is cluster", refused.stderr)
 
     def test_verify_finds_records_that_the_target_has_twice(self):
-        target, address = self.lead("doubled")
+        target = self.lead("doubled")
+        address = target.address
         self.check(EXIT_DONE, "mirror", "--source", self.source_address, "--target", address, "--topic", "few", "--until", "caught-up")
         self.assertEqual(target.terminate(), EXIT_DONE, str(target))
         records = double_log(self.work / "doubled" / "few-0")
-        _, address = self.lead("doubled")
+        address = self.lead("doubled").address
         run = self.check(EXIT_DIVERGENCE, "verify", "--records", f"kafka://{self.source_address}/few", f"kafka://{address}/few")
         self.assertEqual(run.stderr, f"slipstream: few-0 at offset {records}: end: A ends at {records}, B has {records} more records\n")
 
     def test_verify_allows_for_records_that_are_written_meanwhile(self):
-        _, source = self.lead("busy-source", "--generate", "few:1:10KB")
+        source = self.lead("busy-source", "--generate", "few:1:10KB").address
         proxy = TcpProxy(0)
         self.addCleanup(proxy.close)
-        target = f"127.0.0.1:{proxy.port}"
-        _, address = self.lead("busy-target", "--advertise", target)
-        proxy.server_port = int(address.split(":")[1])
+        self.lead("busy-target", proxy=proxy)
+        target = proxy.address
         mirror = self.start("mirror", "--source", source, "--target", target, "--topic", "few")
         mirror.wait_for_output("1/1 partitions caught up")
         proxy.delay = 0.05  # so that `verify` reads the end of the target later than that of the source
@@ -152,7 +151,8 @@ class SubcommandsTest(ProgramTestCase):
         self.assertEqual(run.terminate(), EXIT_AUTHENTICATION, str(run))
 
     def test_produce_ends_soon_after_a_signal(self):
-        silent, address = self.lead("silent", "--auto-create")
+        silent = self.lead("silent", "--auto-create")
+        address = silent.address
         run = subprocess.Popen([program(), "produce", "--bootstrap-server", address, "--topic", "lines", "--sync"], stdin=subprocess.PIPE,
                                stderr=subprocess.PIPE, text=True)
         self.addCleanup(run.kill)

@@ -38,8 +38,7 @@ class ClientSecretTest(ProgramTestCase):
         self.addCleanup(proxy.close)
         proxy.rules = check_logins(lambda _: None)
         proxy.connect_to(port)
-        self.start("lead", "--log-dir", self.work / "source", "--listen", f"127.0.0.1:{port}", "--advertise", proxy.address,
-                   "--generate", "orders:1:10kB").wait_for_output("listening")
+        self.lead("source", "--advertise", proxy.address, "--generate", "orders:1:10kB", listen=f"127.0.0.1:{port}")
         (self.work / "secret").write_text("canary-old")
         (self.work / "client").write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.client.id=copy\n"
                                           "sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:1/replaced-by-the-flag\n"

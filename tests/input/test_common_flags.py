@@ -101,7 +101,7 @@ class AllSubcommandsTest(unittest.TestCase):
 class FlagsWorkTest(WithLeadersTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.source = cls.lead("source", "--generate", "orders:2:100kB", "--generate", "orders-test:1:10kB", "--generate", "other:1:10kB")
+        cls.source = cls.lead("source", "--generate", "orders:2:100kB", "--generate", "orders-test:1:10kB", "--generate", "other:1:10kB").address
         cls.chosen = ("-b", cls.source, "-t", "orders.*", "--exclude", "x,.*-test", "-X", "client.id=me")
 
     def partitions(self, name):
@@ -109,7 +109,7 @@ class FlagsWorkTest(WithLeadersTestCase):
 
     def test_the_config_of_verify_takes_no_side(self):
         file, copy = self.write("empty.properties"), self.work / "verified"
-        side = f"kafka://{self.lead(copy.name, '--generate', 'a:1:10kB')}/a"
+        side = f"kafka://{self.lead(copy.name, '--generate', 'a:1:10kB').address}/a"
         for words in (("--config", file, side, copy), ("--config", file, side, copy, "--max-lag", 0), (side, "--config", file, copy),
                       ("--config", file, "--config", file, side, side), ("--config", file, file, side, side), (side, side, "--config", file, file)):
             self.assertIn("identical", self.check(EXIT_DONE, "verify", *words).stdout)
@@ -155,7 +155,7 @@ class FlagsWorkTest(WithLeadersTestCase):
             self.assertFalse(place.exists())
 
     def test_one_command_line_plans_mirrors_and_verifies(self):
-        flags = (*self.chosen, "--target", self.lead("mirrored"), "-X", "target.client.id=you")
+        flags = (*self.chosen, "--target", self.lead("mirrored").address, "-X", "target.client.id=you")
         self.assertIn("source: topics: to copy: 1,", self.check(EXIT_DONE, "doctor", *flags).stdout)
         self.assertIn("topics: to copy: 1,", self.check(EXIT_DONE, "doctor", "--source", *self.chosen[1:]).stdout)
         for words in flags, self.chosen:
@@ -167,7 +167,8 @@ class FlagsWorkTest(WithLeadersTestCase):
     def test_restore_leaves_out_what_is_excluded(self):
         backup = self.work / "backup"
         self.check(EXIT_DONE, "backup", "-b", self.source, "--to", backup, "--until", "caught-up", "--accept-gaps")
-        self.check(EXIT_DONE, "restore", backup, "-b", self.lead("restored"), "--exclude", "orders.*", "--on-gap", "stop", "-X", "client.id=me")
+        self.check(EXIT_DONE, "restore", backup, "-b", self.lead("restored").address, "--exclude", "orders.*", "--on-gap", "stop",
+                   "-X", "client.id=me")
         self.assertEqual(self.partitions("restored"), ["other-0"])
         self.assert_one_line(EXIT_CANNOT_START, ["excluded"], "restore", backup, "--check", "--exclude", ".*")
         self.check(EXIT_DONE, "consume", backup, "-t", "other", "--on-gap", "stop", "--max-messages", 0)
@@ -175,9 +176,8 @@ class FlagsWorkTest(WithLeadersTestCase):
 
     def test_on_gap_decides_whether_a_gap_fails_the_run(self):
         def serve(size):
-            leader = self.start("lead", "--log-dir", self.work / "gaps", "--listen", "127.0.0.1:0", "--segment-bytes", "200kB",
-                                "--generate", f"orders:1:{size}")
-            return leader, ("-b", leader.wait_for_output(r"listening on (\S+)")[1], "-t", "orders")
+            leader = self.lead("gaps", "--segment-bytes", "200kB", "--generate", f"orders:1:{size}")
+            return leader, ("-b", leader.address, "-t", "orders")
 
         copies = [("follow", "--log-dir", self.work / "gap-copy"), *(("backup", "--to", self.work / f"gap-backup-{n}") for n in (1, 2))]
         leader, source = serve("100kB")
@@ -200,7 +200,7 @@ class FlagsWorkTest(WithLeadersTestCase):
         self.check(EXIT_DONE, *consume, "--accept-gaps")
 
     def test_produce_checks_without_writing(self):
-        target = ("produce", "-b", self.lead("produced", "--auto-create", "--generate", "other:1:1kB"))
+        target = ("produce", "-b", self.lead("produced", "--auto-create", "--generate", "other:1:1kB").address)
         self.assertEqual(run(*target, "-t", "one", "--dry-run", lines="a\nb\n").stdout, "2 records would be written to one\n")
         failed = run(*target, "-t", "one", "--dry-run", "--property", "parse.key=true", lines="k\tv\nb\n")
         self.assertEqual(failed.returncode, EXIT_RUNTIME)

@@ -10,7 +10,7 @@ from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNT
 class InputTest(WithLeadersTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.source = cls.lead("source", "--generate", "orders:2:100kB")
+        cls.source = cls.lead("source", "--generate", "orders:2:100kB").address
 
     def flow(self, source, target, *lines):
         return self.write("flow", "clusters=a,b", f"a.bootstrap.servers={source}", f"b.bootstrap.servers={target}", "a->b.enabled=true", *lines)
@@ -32,7 +32,7 @@ class InputTest(WithLeadersTestCase):
                                  "--target-config", self.write("empty"))
 
     def test_an_alias_names_only_the_copies_of_a_new_flow(self):
-        target = self.lead("aliased")
+        target = self.lead("aliased").address
 
         def mirror(*lines):
             return self.check(EXIT_DONE, "mirror", "--config", self.flow(self.source, target, *lines), "--until", "caught-up").output
@@ -47,7 +47,7 @@ class InputTest(WithLeadersTestCase):
 
     def test_a_flow_with_an_alias_waits_while_the_others_copy(self):
         late = f"127.0.0.1:{free_port_range(1)}"
-        config = self.write("flows", "clusters=a,b,c", f"a.bootstrap.servers={self.source}", f"b.bootstrap.servers={self.lead('early')}",
+        config = self.write("flows", "clusters=a,b,c", f"a.bootstrap.servers={self.source}", f"b.bootstrap.servers={self.lead('early').address}",
                             f"c.bootstrap.servers={late}", "a->b.enabled=true", "a->c.enabled=true", "a->c.source.cluster.alias=east")
         mirror = self.start("mirror", "--config", config)
         mirror.wait_for_output("created topic a.orders")
@@ -65,7 +65,7 @@ class InputTest(WithLeadersTestCase):
         self.assert_one_line(EXIT_DONE, ["replica.lag.time.max.ms", "1ms"], "config", "join", "--config", config)
 
     def test_a_line_that_is_too_long_is_skipped(self):
-        address = self.lead("lines", "--auto-create")
+        address = self.lead("lines", "--auto-create").address
         long = "x" * 10_000_000
         run = self.produce(address, f"first\n{long}\nthird\n{long}")
         self.assertEqual(run.returncode, EXIT_RUNTIME)
@@ -78,8 +78,7 @@ class InputTest(WithLeadersTestCase):
 
         def serve(password):
             users = self.write("users", "sasl.enabled.mechanisms=PLAIN", f'sasl.jaas.config=a.PlainLoginModule required user_u="{password}";')
-            run = self.start("lead", "--log-dir", self.work / "locked", "--listen", f"SASL_PLAINTEXT://{address}", "--config", users, "--auto-create")
-            run.wait_for_output("listening on")
+            run = self.lead("locked", "--config", users, "--auto-create", listen=f"SASL_PLAINTEXT://{address}")
             return run
 
         login = ("security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", "sasl.username=u", f"sasl.password=${{dir:{self.work}:password}}")
@@ -87,7 +86,7 @@ class InputTest(WithLeadersTestCase):
         reads = ("--bootstrap-server", address, "--topic", "t", "--config", client)
         commands = [("follow", *reads, "--log-dir", self.work / "copy", "--format", "json"),
                     ("backup", *reads, "--to", self.work / "backup", "--format", "json"),
-                    ("mirror", "--config", self.flow(address, self.lead("open"), *(f"a.{line}" for line in login)), "--format", "json"),
+                    ("mirror", "--config", self.flow(address, self.lead("open").address, *(f"a.{line}" for line in login)), "--format", "json"),
                     ("consume", *reads, "--from-beginning")]
         leader = serve("canary-old")
         self.write("password", "canary-wrong")

@@ -89,7 +89,7 @@ class OptionsTest(WithLeadersTestCase):
             self.assertNotIn("spare.", self.check(EXIT_DONE, "config", "mirror", "--config", file, **variables(TOPIC_PREFIX="spare.")).stdout)
 
     def test_no_option_in_a_login_file_is_ignored_unseen(self):
-        source, target = self.lead("north", "--generate", "orders:1:10kB"), self.lead("south")
+        source, target = self.lead("north", "--generate", "orders:1:10kB").address, self.lead("south").address
         mirror = ("mirror", "--source", source, "--target", target, "--topic", "orders", "--until", "caught-up")
         for flag in "--source-config", "--target-config":
             self.assert_one_line(EXIT_USAGE, ["line 1: dry.run has no effect"], *mirror, flag, self.write("login", "dry.run=true"))
@@ -98,7 +98,7 @@ class OptionsTest(WithLeadersTestCase):
         self.assertRegex(run.stderr, "topics has no effect here; use --topic.*gap.policy has no effect here; use --on-gap")
 
     def test_a_file_and_variables_steer_a_run(self):
-        source, target = self.lead("east", "--generate", "orders:1:10kB", "--generate", "salaries:1:10kB"), self.lead("west")
+        source, target = self.lead("east", "--generate", "orders:1:10kB", "--generate", "salaries:1:10kB").address, self.lead("west").address
         flow = (FLOW[0], FLOW[1].format(source), FLOW[2].format(target), FLOW[3], "topic.prefix=copy.")
         for command, lines in (("follow", (f"bootstrap.servers={source}", "topics=.*", f"log.dirs={self.work / 'copy'}")),
                                ("backup", (f"bootstrap.servers={source}", f"to={self.work / 'backup'}")), ("mirror", flow)):

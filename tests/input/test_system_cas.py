@@ -31,8 +31,8 @@ class SystemCasTest(ProgramTestCase):
         server, client = self.work / "lead.properties", self.work / "client.properties"
         server.write_text(f"ssl.keystore.location={self.certificates}/server.p12\nssl.keystore.password=canary-key-password\n")
         client.write_text("security.protocol=SSL\n")
-        lead = self.start("lead", "--log-dir", self.work / "led", "--listen", "SSL://127.0.0.1:0", "--config", server)
-        address = lead.wait_for_output(r"listening on \D*([\d.]+:\d+)")[1]
+        lead = self.lead("led", "--config", server, listen="SSL://127.0.0.1:0")
+        address = lead.address
         for variable, is_trusted in self.is_trusted_with.items():
             with self.subTest(variable):
                 self.check(EXIT_DONE if is_trusted else EXIT_AUTHENTICATION, "doctor", "--bootstrap-server", address, "--config", client,

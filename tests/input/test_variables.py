@@ -36,7 +36,7 @@ class VariablesTest(WithLeadersTestCase):
             self.assertIn("client.id = own  (SLIPSTREAM_SOURCE_CLIENT_ID)\n", self.shown(command, CLIENT_ID="all", SOURCE_CLIENT_ID="own"))
 
     def test_none_makes_a_log_dir_go_back_to_its_source(self):
-        source = self.lead("origin", "--generate", "orders:1:10kB")
+        source = self.lead("origin", "--generate", "orders:1:10kB").address
         self.check(EXIT_DONE, "follow", "-b", source, "-t", "orders", "--log-dir", self.work / "kept", "--until", "caught-up")
         self.assert_one_line(EXIT_USAGE, ["--bootstrap-server is required"], "produce", "--from-log-dir", self.work / "kept",
                              **variables(BOOTSTRAP_SERVERS=source))
@@ -65,7 +65,7 @@ class VariablesTest(WithLeadersTestCase):
         self.assert_one_line(EXIT_USAGE, ["BACKUP is required"], "backup", "prune", "--keep", "1d", **variables(TO=self.work))
 
     def test_one_that_only_looks_like_a_flag_gets_a_warning(self):
-        reading = ("-b", self.lead("flags", "--generate", "orders:1:10kB"), "--to", self.work / "flags-backup", "--until", "caught-up")
+        reading = ("-b", self.lead("flags", "--generate", "orders:1:10kB").address, "--to", self.work / "flags-backup", "--until", "caught-up")
         self.assert_one_line(EXIT_DONE, ["SLIPSTREAM_DRY_RUN has no effect on backup; use --dry-run"], "backup", *reading, **variables(DRY_RUN="1"))
         check = ("restore", self.work / "flags-backup", "--check")
         self.assert_one_line(EXIT_DONE, ["SLIPSTREAM_TOPICS has no effect on restore; use --topic"], *check, **variables(TOPICS="orders"))
@@ -75,8 +75,8 @@ class VariablesTest(WithLeadersTestCase):
             self.assert_one_line(EXIT_DONE, [f"SLIPSTREAM_{name} has no effect on verify; use {flag}"], *compare, **variables(**{name: "a"}))
 
     def test_doctor_checks_the_clusters_of_a_mirror(self):
-        clusters = variables(SOURCE_BOOTSTRAP_SERVERS=self.lead("east", "--generate", "orders:1:10kB"),
-                             TARGET_BOOTSTRAP_SERVERS=self.lead("west"), TOPICS="orders", GAP_POLICY="continue")
+        clusters = variables(SOURCE_BOOTSTRAP_SERVERS=self.lead("east", "--generate", "orders:1:10kB").address,
+                             TARGET_BOOTSTRAP_SERVERS=self.lead("west").address, TOPICS="orders", GAP_POLICY="continue")
         run = self.check(EXIT_DONE, "doctor", **clusters)
         self.assertIn("the mirror can create the missing copies: 1", run.stdout)
         self.assertIn("SLIPSTREAM_GAP_POLICY has no effect", run.stderr)
@@ -89,10 +89,10 @@ class VariablesTest(WithLeadersTestCase):
 
     def test_variables_alone_log_in_and_no_secret_is_shown(self):
         users = self.write("users", "sasl.enabled.mechanisms=PLAIN", 'sasl.jaas.config=a.PlainLoginModule required user_u="canary";')
-        source = self.lead("locked", "--config", users, "--generate", "orders:1:10kB", listen="SASL_PLAINTEXT://127.0.0.1:0")
+        source = self.lead("locked", "--config", users, "--generate", "orders:1:10kB", listen="SASL_PLAINTEXT://127.0.0.1:0").address
         login = {"BOOTSTRAP_SERVERS": source, "SECURITY_PROTOCOL": "SASL_PLAINTEXT", "SASL_MECHANISM": "PLAIN", "SASL_USERNAME": "u",
                  "SASL_PASSWORD": "canary", "TOPICS": "orders", "LOG_DIRS": self.work / "copy", "TO": self.work / "backup",
-                 "TARGET_BOOTSTRAP_SERVERS": self.lead("open")}
+                 "TARGET_BOOTSTRAP_SERVERS": self.lead("open").address}
         until = ("--until", "caught-up")
         runs = [self.check(EXIT_DONE, *command, **variables(**login)) for command in (
             ("follow", *until), ("mirror", *until), ("backup", *until), ("backup", "list"), ("verify", "-b", source, self.work / "copy"),

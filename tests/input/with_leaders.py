@@ -9,11 +9,6 @@ def variables(**values):
 
 
 class WithLeadersTestCase(ProgramTestCase):
-    @classmethod
-    def lead(cls, name, *flags, listen="127.0.0.1:0"):
-        """Returns its HOST:PORT."""
-        return cls.start("lead", "--log-dir", cls.work / name, "--listen", listen, *flags).wait_for_output(r"listening on \S*?(127\S+)")[1]
-
     def write(self, name, *lines):
         (self.work / name).write_text("\n".join(lines))
         return self.work / name

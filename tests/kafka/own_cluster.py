@@ -41,9 +41,7 @@ class OwnClusterTestCase(ProgramTestCase):
     def start_broker(cls, broker):
         role = ("--controller",) if broker == 1 else ("--join", cls.address(1), "--broker-id", broker)
         settings = [word for setting in ("min.insync.replicas=2", *cls.timeouts) for word in ("--property", setting)]
-        cls.brokers[broker] = cls.start("lead", "--log-dir", cls.work / f"broker{broker}", "--listen", cls.listen_address(broker),
-                                        "--advertise", cls.address(broker), *role, *settings)
-        cls.brokers[broker].wait_for_output("listening on")
+        cls.brokers[broker] = cls.lead(f"broker{broker}", "--advertise", cls.address(broker), *role, *settings, listen=cls.listen_address(broker))
 
     def wait_until_in_sync(self, topic, isr=None):
         """Waits until each partition has this ISR, or else all its replicas in it, and returns the leaders of that description.

@@ -138,8 +138,8 @@ class BackupTest(S3BackupTestCase):
             with self.subTest(moment=number):
                 log_dir, prefix = self.work / f"restored-{number}", f"at{number}."
                 self.restore(LOCATION, log_dir, "--at", moment)
-                lead = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0")
-                address = lead.wait_for_output(r"listening on (\S+)")[1]
+                lead = self.lead(log_dir)
+                address = lead.address
                 config = write_config(self.work, f"link-{number}", f"127.0.0.1:{live.port}", 10 + number)
                 link = self.start("mirror", "--mode", "link", "--source", address, "--target-config", config, "--topic", ".*",
                                   "--group", ".*", "--topic-prefix", prefix)
@@ -164,7 +164,7 @@ class BackupTest(S3BackupTestCase):
     def test_the_last_moment_has_all_that_a_running_producer_wrote(self):
         self.restore(LOCATION, self.work / "last", "--topic", "running")
         self.assertEqual(sorted(path.name for path in (self.work / "last").glob("*/")), ["running-0", "running-1"])
-        lead = self.start("lead", "--log-dir", self.work / "last", "--listen", "127.0.0.1:0")
-        driver = Driver(lead.wait_for_output(r"listening on (\S+)")[1], self.work / "driver.log")
+        lead = self.lead("last")
+        driver = Driver(lead.address, self.work / "driver.log")
         self.addCleanup(driver.close)
         self.assertEqual(driver.consume("running"), self.running)

@@ -124,7 +124,7 @@ class BackupDamageTest(BackupTestCase):
     def test_damage_is_never_silent_and_heals(self):
         self.whole, self.source = self.work / "whole", self.cluster.data_dir(1)
         self.write_backup()
-        target = self.start("lead", "--log-dir", self.work / "target", "--listen", "127.0.0.1:0").wait_for_output(r"listening on (\S+)")[1]
+        target = self.lead("target").address
         for seed in range(DAMAGES):
             with self.subTest(seed=seed):
                 home = self.work / f"seed{seed}"

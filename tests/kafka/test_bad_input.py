@@ -1,5 +1,6 @@
 """Everything a person can get wrong, and everything a peer can: one clear line, the right exit code, no harm done."""
 
+import contextlib
 import os
 import socket
 import subprocess
@@ -10,6 +11,7 @@ from tests.support.disks import Disk, what_is_missing
 from tests.support.log_files import directory_bytes
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
+from tests.support.tcp_proxy import TcpProxy
 
 IMPATIENT = ("--property", "bootstrap.timeout.ms=1500")  # long enough for the warning after 1 s
 
@@ -43,39 +45,26 @@ class Peer:
         self._listener.close()
 
 
-class FaultyProxy(Peer):
+class FaultyProxy(TcpProxy):
     """Stands before a broker and spoils the stream from it once, after `intact` bytes: cuts it, or garbles what follows."""
 
     def __init__(self, port, target_port, fault, intact):
-        self._target_port = target_port
         self._fault = fault
         self._left = intact
-        self._lock = threading.Lock()
         self.struck = threading.Event()
-        super().__init__(self._relay, port)
+        super().__init__(port, target_port)
 
-    def _relay(self, client):
-        with socket.create_connection(("127.0.0.1", self._target_port)) as broker:
-            threading.Thread(target=self._pump, args=(client, broker, False), daemon=True).start()
-            self._pump(broker, client, True)
-
-    def _pump(self, source, sink, may_spoil):
-        try:
+    def _pass_on(self, source, target, _delay, passes):
+        is_response = passes is self.passes_responses
+        with contextlib.suppress(OSError):
             while chunk := source.recv(1 << 16):
-                if may_spoil and (cut := self._take(len(chunk))) is not None:
+                if is_response and (cut := self._take(len(chunk))) is not None:
                     if self._fault == "cut":
-                        sink.sendall(chunk[:cut])
+                        target.sendall(chunk[:cut])
                         break
                     chunk = chunk[:cut] + bytes(b ^ 0x5A for b in chunk[cut:])
-                sink.sendall(chunk)
-        except OSError:
-            pass
-        finally:
-            for end in (source, sink):
-                try:
-                    end.shutdown(socket.SHUT_RDWR)
-                except OSError:
-                    pass
+                target.sendall(chunk)
+        self._end((source, target))
 
     def _take(self, size):
         """Where in this chunk the fault lies; None when it is not due, or has been."""

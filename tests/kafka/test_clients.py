@@ -67,8 +67,8 @@ class ClientsTest(ProgramTestCase):
         cls.java = JavaTools()
         cls.data = cls.work / "data"
         listen = f"127.0.0.1:{os.environ.get('SLIPSTREAM_TEST_PORT', 0)}"
-        cls.leader = cls.start("lead", "--log-dir", cls.data, "--listen", listen, "--generate", "made:1:1000")
-        cls.address = cls.leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        cls.leader = cls.lead(cls.data, "--generate", "made:1:1000", listen=listen)
+        cls.address = cls.leader.address
 
     def done(self, client, *arguments):
         result = client.run(self.address, *arguments)

@@ -178,8 +178,7 @@ class JoinTest(ProgramTestCase):
 
     def test_a_broker_learns_why_it_is_refused(self):
         address = f"127.0.0.1:{free_port_range(1)}"
-        controller = self.start("lead", "--log-dir", self.work / "first", "--listen", address, "--controller")
-        controller.wait_for_output("listening on")
+        controller = self.lead("first", "--controller", listen=address)
         second = self.join("second", address)
         controller.wait_for_output("broker 2 is alive")
         self.join("third", address).wait_for_output("another broker has this id")

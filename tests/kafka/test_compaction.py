@@ -54,8 +54,8 @@ class CompactionTest(KafkaTestCase):
         copy = self.work / "copy"
         self.catch_up(copy, "c-.*", extra=SEGMENT)
         bytes_before = directory_bytes(copy)
-        leader = self.start("lead", "--log-dir", copy, "--listen", "127.0.0.1:0", *COMPACT)
-        address = leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        leader = self.lead(copy, *COMPACT)
+        address = leader.address
         wait_until(lambda: self.cleaned(copy) == sum(TOPICS.values()), "every partition compacted", 60)
         for topic in TOPICS:
             theirs, their_records = self.newest(self.cluster.address(1), topic)

@@ -71,9 +71,6 @@ class DoctorTest(KafkaTestCase):
         self.follow_advice(self.check(EXIT_RUNTIME, *command).stderr)
         self.assertRegex(self.check(EXIT_DONE, *command).stdout, r"(?m)^group +1 +6 +unseen$")
 
-    def lead(self, name, *flags):
-        return self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
-
     def follow_advice(self, found):
         for advice in re.findall("allow it with kafka-acls (.*)", found):
             arguments = shlex.split(advice.replace("ADMIN.properties", str(self.work / "admin.properties")))
@@ -87,10 +84,10 @@ class DoctorTest(KafkaTestCase):
     def test_a_mirror_that_may_not_use_groups_copies_alone(self):
         for operation in ("CREATE", "READ", "WRITE", "ALTER", "ALTER_CONFIGS"):
             self.driver.allow("lone.", "User:bob", operation, pattern="PREFIXED")
-        lead = self.start("lead", "--log-dir", self.work / "lone", "--listen", "127.0.0.1:0", "--generate", "few:2:100KB")
+        lead = self.lead("lone", "--generate", "few:2:100KB")
         config = self.work / "lone.properties"
         config.write_text("\n".join([
-            "clusters = lone, west", "lone->west.enabled = true", f"lone.bootstrap.servers = {lead.wait_for_output(r'listening on (.+)')[1]}",
+            "clusters = lone, west", "lone->west.enabled = true", f"lone.bootstrap.servers = {lead.address}",
             f"west.bootstrap.servers = {self.cluster.address(self.cluster.brokers + 1)}", "west.security.protocol = SASL_PLAINTEXT",
             "west.sasl.mechanism = PLAIN", f'west.sasl.jaas.config = {PLAIN} username="bob" password="secret";']))
         run = self.check(EXIT_DONE, "mirror", "--config", config, "--until", "caught-up")
@@ -102,7 +99,7 @@ class DoctorTest(KafkaTestCase):
         self.driver.allow("east.free", "User:alice", "READ")
         secrets, config = self.work / "secret.properties", self.work / "mm2.properties"
         secrets.write_text("pw=secret\n")
-        east = self.lead("east", "--generate", "free:1:10KB", "--generate", "named:1:10KB")
+        east = self.lead("east", "--generate", "free:1:10KB", "--generate", "named:1:10KB").address
         config.write_text("\n".join([
             "clusters = east, west", "east->west.enabled = true", "topics = free, named", f"east.bootstrap.servers = {east}",
             f"west.bootstrap.servers = {self.cluster.address(self.cluster.brokers + 1)}", "west.security.protocol = SASL_PLAINTEXT",
@@ -121,12 +118,13 @@ class DoctorTest(KafkaTestCase):
         self.assertNotIn("east.named", self.driver.topics())
 
     def test_kafka_as_the_source_of_a_plan(self):
-        found = self.check(EXIT_DONE, "doctor", "--source", self.cluster.bootstrap, "--target", self.lead("west"), "--topic", "free,named").stdout
+        west = self.lead("west").address
+        found = self.check(EXIT_DONE, "doctor", "--source", self.cluster.bootstrap, "--target", west, "--topic", "free,named").stdout
         self.assertNotRegex(found, "(?m)^warning")
         self.assertRegex(found, "(?m)^ok       source: size: .* in 20 offsets; each replica at the target needs that room$")
 
     def test_kafka_names_a_setting_that_it_would_refuse(self):
-        source = self.lead("planned", "--generate", "planned:1:10KB")
+        source = self.lead("planned", "--generate", "planned:1:10KB").address
         found = self.check(EXIT_DONE, "doctor", "--source", source, "--target", self.cluster.bootstrap, "--topic-config", "segment.bytes=1000").stdout
         self.assertRegex(found, "(?m)^warning  target: topic settings: planned: the copy will not get segment.bytes .*INVALID_CONFIG")
         self.assertNotIn("planned", self.driver.topics())

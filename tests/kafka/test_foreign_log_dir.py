@@ -58,8 +58,8 @@ class ForeignLogDirTest(KafkaTestCase):
     def read_as_ours(self, log_dir):
         """Opens it and stops cleanly: the log ends, and what was told of the loading."""
         compacted = read_swapped(log_dir / COMPACTED)
-        leader = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0")
-        address = leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        leader = self.lead(log_dir)
+        address = leader.address
         driver = Driver(address, self.work / f"{log_dir.name}-driver.log")
         try:
             ends = self.ends(driver)

@@ -101,8 +101,8 @@ class SetAsideTest(KafkaTestCase):
             self.assertEqual(read_log(kept[-1] / "aside-0"), before)
             self.verify(copy, "aside")
         self.assertEqual(self.catch_up(copy, "aside").complaints, [])
-        leader = self.start("lead", "--log-dir", kept[0], "--listen", "127.0.0.1:0")
-        address = leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        leader = self.lead(kept[0])
+        address = leader.address
         self.check(EXIT_DONE, "verify", f"kafka://{address}/aside", kept[0])
         leader.terminate()
 

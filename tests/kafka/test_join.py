@@ -140,8 +140,7 @@ class JoinTest(JoinTestCase):
         impatient = {"initial_broker_registration_timeout_ms": "5s"}
         self.assert_one_line(EXIT_CANNOT_START, ["another process is broker 3 of this cluster"], "join", "--config",
                              self.config("second", **impatient))
-        stranger = self.start("lead", "--log-dir", self.work / "stranger", "--listen", "127.0.0.1:0", "--generate", "other:1:1000")
-        stranger.wait_for_output("listening on")
+        stranger = self.lead("stranger", "--generate", "other:1:1000")
         self.assertEqual(stranger.terminate(), EXIT_DONE, str(stranger))
         config = self.config("foreign", node=1, log_dirs=self.work / "stranger")
         self.assert_one_line(EXIT_CANNOT_START, ["holds partitions of cluster"], "join", "--config", config)

@@ -35,8 +35,8 @@ class LeadTest(KafkaTestCase):
                            "--until", "caught-up")
         if follow.wait() != EXIT_DONE:
             raise AssertionError(str(follow))
-        cls.leader = cls.start("lead", "--log-dir", cls.copy, "--listen", "127.0.0.1:0")
-        cls.address = cls.leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        cls.leader = cls.lead(cls.copy)
+        cls.address = cls.leader.address
         cls.failed = False
 
     def test_java_consumer_reads_the_same(self):
@@ -82,8 +82,8 @@ class LeadTest(KafkaTestCase):
         self.verify(again, "t-.*")
 
     def test_terminates_cleanly(self):
-        leader = self.start("lead", "--log-dir", self.work / "fresh", "--listen", "127.0.0.1:0", "--generate", "made:2:1000000")
-        address = leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        leader = self.lead("fresh", "--generate", "made:2:1000000")
+        address = leader.address
         self.catch_up(self.work / "made", "made", bootstrap=address)
         self.assertEqual(leader.terminate(), EXIT_DONE, str(leader))
         self.check(EXIT_DONE, "verify", self.work / "fresh", self.work / "made")

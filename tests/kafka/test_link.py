@@ -42,8 +42,7 @@ class LinkTest(AuthorizedLinkTestCase):
         self.driver.delete_records("backup", 0, 77)
         self.catch_up(self.work / "backup", "backup")
         address = f"127.0.0.1:{free_port_range(1)}"
-        backup = self.start("lead", "--log-dir", self.work / "backup", "--listen", address)
-        backup.wait_for_output("listening on")
+        self.lead("backup", listen=address)
         link = self.link(self.config("restorer"), "backup", source=address)
         wait_until(lambda: "backup" in self.target.driver.topics(), "the topic")
         wait_until(lambda: self.target.driver.end_offsets("backup") == self.driver.end_offsets("backup"), "all records")
@@ -125,8 +124,8 @@ class LinkTest(AuthorizedLinkTestCase):
                 self.assertIn(setting, self.settings_of(topic, self.target))
 
     def test_copies_survive_the_loss_of_the_source(self):
-        source = self.start("lead", "--log-dir", self.work / "lost", "--listen", "127.0.0.1:0", "--generate", "lost:2:100kB")
-        address = source.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        source = self.lead("lost", "--generate", "lost:2:100kB")
+        address = source.address
         config = self.config("survivor")
         link = self.link(config, "lost", source=address)
         wait_until(lambda: "2/2 partitions caught up, lag 0" in link.stdout, "all of it")
@@ -337,8 +336,8 @@ class PromoteTest(LinkTestCase):
 
     def test_ends_whatever_producer_ids_the_source_has(self):
         """`lead` gives out ids up to 2^62, and an old cluster has had millions of producers. Promote must end in time with both."""
-        source = self.start("lead", "--log-dir", self.work / "aged", "--listen", "127.0.0.1:0", "--auto-create")
-        address = source.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        source = self.lead("aged", "--auto-create")
+        address = source.address
         subprocess.run([program(), "produce", "--bootstrap-server", address, "--topic", "aged"], input=b"of a producer of lead\n" * 100, check=True)
         self.write_as(address, "aged", 3_000_000)
         config = self.config("unhurried")

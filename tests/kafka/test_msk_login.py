@@ -27,11 +27,9 @@ class MskLoginTest(ProgramTestCase):
         self.gate, self.aws = MskGate(session_seconds=2), AwsKeyServer(KEY_SECONDS)
         self.addCleanup(self.gate.close)
         self.addCleanup(self.aws.close)
-        lead = self.start(
-            "lead", "--log-dir", self.home / "led", "--listen", "127.0.0.1:0", "--advertise", self.gate.address, "--generate", "orders:2:1MB"
-        )
+        lead = self.lead(self.home / "led", "--advertise", self.gate.address, "--generate", "orders:2:1MB")
         self.addCleanup(lead.kill)
-        self.gate.behind = lead.wait_for_output(r"listening on (\S+)")[1]
+        self.gate.behind = lead.address
 
     def environment(self, *more):
         """Has nothing of the machine's own: no test finds its keys, or asks its metadata service."""

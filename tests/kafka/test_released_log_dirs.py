@@ -21,11 +21,6 @@ class ArchiveTestCase(ProgramTestCase):
         with tarfile.open(ROOT / "tests" / "released" / cls.archive) as archive:
             archive.extractall(cls.work, filter="data")
 
-    def lead(self, name, port, *words):
-        leader = self.start("lead", "--log-dir", self.work / name, "--listen", f"127.0.0.1:{port}", *words)
-        leader.wait_for_output("listening on")
-        return leader
-
     def driver(self, port):
         driver = Driver(f"127.0.0.1:{port}", self.work / f"driver-{port}.log")
         self.addCleanup(driver.close)
@@ -45,7 +40,7 @@ class ArchiveTestCase(ProgramTestCase):
     def assert_link_resumes(self, target):
         """The link copies more records after those in its log dir, and then lets the target take over."""
         port = free_port_range(1)
-        self.lead("source", port)
+        self.lead("source", listen=f"127.0.0.1:{port}")
         source = self.driver(port)
         logs = [self.work / "link" / f"orders-{partition}" for partition in (0, 1)]
         before = [read_log(log) for log in logs]
@@ -78,7 +73,7 @@ class SecondArchiveTest(ArchiveTestCase):
 
     def test_groups_and_topic_settings(self):
         port = free_port_range(1)
-        self.lead("single", port)
+        self.lead("single", listen=f"127.0.0.1:{port}")
         driver = self.driver(port)
         self.assertEqual(driver.committed_offset("kept", "auditors"), 42)
         self.assertEqual(driver.committed_offset("short", "readers"), 50)
@@ -92,7 +87,7 @@ class SecondArchiveTest(ArchiveTestCase):
         port = free_port_range(3)
         for broker in (1, 2, 3):
             role = ("--controller",) if broker == 1 else ("--join", f"127.0.0.1:{port}", "--broker-id", broker)
-            self.lead(f"broker{broker}", port + broker - 1, *role)
+            self.lead(f"broker{broker}", *role, listen=f"127.0.0.1:{port + broker - 1}")
         driver = self.driver(port)
         driver.wait_for_full_isr("shared")
         self.assertEqual([partition["replicas"] for partition in driver.describe("shared")], [[1, 2, 3], [2, 3, 1], [3, 1, 2]])
@@ -119,7 +114,7 @@ class ThirdArchiveTest(ArchiveTestCase):
         self.assertTrue(read_log(restored / "ledger-0").startswith(before))
         self.assertEqual(read_log(restored / "ledger-0"), read_log(kafka.data_dir(1) / "ledger-0"))
         port = free_port_range(1)
-        self.lead("restored", port)
+        self.lead("restored", listen=f"127.0.0.1:{port}")
         self.assertEqual(self.driver(port).committed_offset("ledger", "readers"), 20)
 
     def test_a_link_and_a_backup_of_kafka_resume(self):

@@ -134,8 +134,8 @@ class SecurityTest(KafkaTestCase):
         identity.write_text((self.files / "server.pem").read_text() + (self.files / "server.key").read_text())
         lead = self.config(ssl_keystore_location=identity, sasl_enabled_mechanisms="SCRAM-SHA-512",
                            sasl_jaas_config=jaas("plain.PlainLoginModule", user_alice=PASSWORD))
-        leader = self.start("lead", "--log-dir", self.work / "led", "--listen", "SASL_SSL://127.0.0.1:0", "--config", lead)
-        target = leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
+        leader = self.lead("led", "--config", lead, listen="SASL_SSL://127.0.0.1:0")
+        target = leader.address
         args = ["mirror", "--source", self.address("MTLS"), "--target", target, "--topic", TOPIC, "--until", "caught-up"]
         source_config = self.tls(ssl_certificate_location=self.files / "client.pem", ssl_key_location=self.files / "client.key")
         target_config = self.sasl("SCRAM-SHA-512")

@@ -39,8 +39,8 @@ class TieredSourceTest(LinkTestCase):
                           "log.retention.ms=-1")
         super().set_up_class()
         cls.target.driver.committed_offsets("any")  # creates __consumer_offsets before a link could get partitions of it
-        leader = cls.start("lead", "--log-dir", cls.work / "mirrored", "--listen", "127.0.0.1:0")
-        cls.mirrored = Client(leader.wait_for_output(r"listening on (\S+)\n")[1])
+        leader = cls.lead("mirrored")
+        cls.mirrored = Client(leader.address)
 
     # The source.
 

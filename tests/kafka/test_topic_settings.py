@@ -110,11 +110,10 @@ class TopicSettingsTest(KafkaTestCase):
         run.wait_for_output(r"joined cluster \S+ as broker \d")
         return run
 
-    def lead(self, name):
+    def lead_with_driver(self, name):
         """Like a broker of Kafka, it deletes after a week by default."""
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", "--property", "log.retention.hours=168",
-                         "--property", "log.cleaner.backoff.ms=500")
-        driver = Driver(run.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1], self.work / f"{name}.log")
+        run = self.lead(name, "--property", "log.retention.hours=168", "--property", "log.cleaner.backoff.ms=500")
+        driver = Driver(run.address, self.work / f"{name}.log")
         self.addCleanup(driver.close)
         return run, driver
 
@@ -130,15 +129,15 @@ class TopicSettingsTest(KafkaTestCase):
         self.assertNotRegex(run.stderr, "topic joined-", "a line about a setting that Kafka takes")
 
     def test_lead_keeps_what_kafka_keeps(self):
-        run, driver = self.lead("led")
+        run, driver = self.lead_with_driver("led")
         self.fill(driver, "led", 1)
         self.wait_for_deletion(driver, "led")
         self.assert_keeps_what_kafka_keeps(driver, "led")
         self.assertEqual(run.terminate(), EXIT_DONE, str(run))
 
     def test_a_mirror_to_ours_keeps_what_kafka_keeps(self):
-        run, driver = self.lead("mirrored")
-        self.check(EXIT_DONE, "mirror", "--source", self.cluster.bootstrap, "--target", run.wait_for_output(r"listening on (\S+)")[1],
+        run, driver = self.lead_with_driver("mirrored")
+        self.check(EXIT_DONE, "mirror", "--source", self.cluster.bootstrap, "--target", run.address,
                    "--topic", "kafkas-.*", "--until", "caught-up")
         self.fill(driver, "turn", 1, settings=[KEEP])
         self.wait_for_deletion(driver, "turn")

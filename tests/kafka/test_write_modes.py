@@ -33,10 +33,6 @@ class WriteModesTest(KafkaTestCase):
             subprocess.run(["kcat", "-P", "-q", "-b", cls.cluster.address(1), "-t", f"w-{codec}", "-z", codec, "-X", "batch.size=50000"],
                            input=lines, text=True, check=True, timeout=60)
 
-    def lead(self, *extra):
-        leader = self.start("lead", "--log-dir", self.work / "source", "--listen", "127.0.0.1:0", *SETTINGS[:2], *extra)
-        return leader, leader.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
-
     def follow_all(self, address, *extra):
         for copy, mode in self.copies.items():
             run = self.check(EXIT_DONE, *self.follow_args(copy, "w-.*", bootstrap=address), "--until", "caught-up", *SETTINGS, *mode, *extra)
@@ -65,14 +61,16 @@ class WriteModesTest(KafkaTestCase):
         self.copies = {self.work / f"{write}-{flush}": ("--property", f"log.write.mode={write}", "--property", f"log.flush.mode={flush}")
                        for write in WRITE_MODES for flush in ("cached", "durable")}
         self.catch_up(self.work / "source", "w-.*", extra=SETTINGS[:2])
-        leader, address = self.lead()
+        leader = self.lead("source", *SETTINGS[:2])
+        address = leader.address
         for _ in self.follow_all(address):
             pass
         self.assertEqual(leader.terminate(), EXIT_DONE, str(leader))
         self.assert_same_as_source()
         self.assert_accepted("rolled")
 
-        leader, address = self.lead(*(word for codec in CODECS for word in ("--cut", f"w-{codec}:{CUT_BYTES}")))
+        leader = self.lead("source", *SETTINGS[:2], *(word for codec in CODECS for word in ("--cut", f"w-{codec}:{CUT_BYTES}")))
+        address = leader.address
         driver = Driver(address, self.work / "driver.log")
         try:
             for codec in CODECS:

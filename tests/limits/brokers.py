@@ -20,15 +20,14 @@ class LeadLimitsTestCase(ProgramTestCase):
         users.write_text("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\n"
                          "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
                          f'user_{USER}="{PASSWORD}";\n')
-        cls.open = cls.start("lead", "--log-dir", cls.work / "open", "--listen", "127.0.0.1:0", "--generate", f"{cls.topic}:1:1KB")
-        cls.with_login = cls.start("lead", "--log-dir", cls.work / "with-login", "--listen", "SASL_PLAINTEXT://127.0.0.1:0",
-                                   "--config", users)
+        cls.open = cls.lead("open", "--generate", f"{cls.topic}:1:1KB")
+        cls.with_login = cls.lead("with-login", "--config", users, listen="SASL_PLAINTEXT://127.0.0.1:0")
 
     def broker(self, logs_in):
         return self.with_login if logs_in else self.open
 
     def address(self, logs_in):
-        return self.broker(logs_in).wait_for_output(r"listening on (\S+)")[1]
+        return self.broker(logs_in).address
 
 
 class JoinLimitsTestCase(JoinTestCase):

@@ -20,8 +20,8 @@ class LimitsTest(LimitsChecks, LeadLimitsTestCase):
         few_files = ["prlimit", "--nofile=64"]
         for silent, settings, prefix in (4200, (), ()), (150, ("--property", "max.connections=100"), ()), (80, (), few_files):
             with self.subTest(silent=silent), contextlib.ExitStack() as stack:
-                lead = self.start("lead", "--log-dir", self.work / f"with-{silent}", "--listen", "127.0.0.1:0", *settings, prefix=prefix)
-                address = lead.wait_for_output(r"listening on (\S+)")[1]
+                lead = self.lead(f"with-{silent}", *settings, prefix=prefix)
+                address = lead.address
                 for _ in range(silent):
                     stack.enter_context(WireClient(address))
                 client = stack.enter_context(WireClient(address))
@@ -29,9 +29,8 @@ class LimitsTest(LimitsChecks, LeadLimitsTestCase):
                 self.assertLess(peak_memory_mb(lead.process), MEMORY_MB)
 
     def test_settings_bound_connections_and_requests(self):
-        lead = self.start("lead", "--log-dir", self.work / "strict", "--listen", "127.0.0.1:0", "--property", "max.connections.per.ip=2",
-                          "--property", "socket.request.max.bytes=1000")
-        address = lead.wait_for_output(r"listening on (\S+)")[1]
+        lead = self.lead("strict", "--property", "max.connections.per.ip=2", "--property", "socket.request.max.bytes=1000")
+        address = lead.address
         with WireClient(address) as first, WireClient(address) as second, WireClient(address) as third:
             self.assertIsNotNone(first.call(request(API_VERSIONS, 0)))
             self.assertIsNone(third.call(request(API_VERSIONS, 0)))
@@ -39,8 +38,8 @@ class LimitsTest(LimitsChecks, LeadLimitsTestCase):
         lead.wait_for_output("request of .* bytes, 8 to 1000 allowed")
 
     def test_long_names_take_bounded_memory(self):
-        lead = self.start("lead", "--log-dir", self.work / "names", "--listen", "127.0.0.1:0")
-        address = lead.wait_for_output(r"listening on (\S+)")[1]
+        lead = self.lead("names")
+        address = lead.address
         for count, gets_response in (1000, True), (3000, False):  # 32 and 96 MB
             names = array([string(str(number).ljust(32_000, "x")) for number in range(count)])
             with self.subTest(count=count), WireClient(address) as client:
@@ -58,9 +57,9 @@ class LimitsTest(LimitsChecks, LeadLimitsTestCase):
 
     def test_new_tls_clients_take_turns_with_requests(self):
         files = make_certificates(self.work / "certificates")
-        lead = self.start("lead", "--log-dir", self.work / "tls", "--listen", "SSL://127.0.0.1:0", "--property",
-                          f"ssl.keystore.location={files / 'server.pem'}", "--property", f"ssl.key.location={files / 'server.key'}")
-        address = lead.wait_for_output(r"listening on (\S+)")[1]
+        lead = self.lead("tls", "--property", f"ssl.keystore.location={files / 'server.pem'}", "--property",
+                         f"ssl.key.location={files / 'server.key'}", listen="SSL://127.0.0.1:0")
+        address = lead.address
         context = ssl.create_default_context(cafile=files / "ca.pem")
         with contextlib.ExitStack() as stack:
             client = stack.enter_context(WireClient(address))

@@ -1,12 +1,12 @@
 """One broker of the target does not respond to Produce requests, and its records do not fit into the mirror's memory."""
 
+import contextlib
 import json
 import threading
 import urllib.request
 
 from tests.support.client import Client
 from tests.support.messages import PRODUCE
-from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_USAGE, ProgramTestCase
 from tests.support.proxy import Proxy
 
@@ -14,24 +14,19 @@ PARTITIONS = 6
 
 
 class SilentBrokerTest(ProgramTestCase):
-    def lead(self, name, *flags, proxy=None):
-        address = f"127.0.0.1:{(port := free_port_range(1))}"
-        if proxy:
-            self.addCleanup(proxy.close)
-            proxy.connect_to(port)
-        run = self.start("lead", "--log-dir", self.work / self._testMethodName / name, "--listen", address, "--advertise",
-                         proxy.address if proxy else address, *flags)
-        self.addCleanup(run.kill)
-        run.wait_for_output("listening on")
-        return address, run
+    leaders_per_test = True
+
+    def new_proxy(self):
+        return self.enterContext(contextlib.closing(Proxy()))
 
     def copy(self, release):
-        source_proxy, silent, responds = Proxy(), Proxy(), threading.Event()
+        source_proxy, silent, responds = self.new_proxy(), self.new_proxy(), threading.Event()
         source_proxy.release = release
         self.addCleanup(responds.set)
         silent.rules = {PRODUCE: lambda call: responds.wait() and call.forward()}
         self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB", proxy=source_proxy)
-        target, controller = self.lead("first", "--controller")
+        controller = self.lead("first", "--controller")
+        target = controller.address
         self.lead("second", "--join", target, "--broker-id", 2, proxy=silent)
         controller.wait_for_output("broker 2 is alive")
         Client(target).create("orders", PARTITIONS)
@@ -64,10 +59,11 @@ class SilentBrokerTest(ProgramTestCase):
 
     def lags_follow_the_source(self, brokers):
         """Records arrive in busy and quiet partitions while those of the last broker wait for room."""
-        silent, responds = Proxy(), threading.Event()
+        silent, responds = self.new_proxy(), threading.Event()
         self.addCleanup(responds.set)
-        source, _ = self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB")
-        target, controller = self.lead("first", "--controller", proxy=silent if brokers == 1 else None)
+        source = self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB").address
+        controller = self.lead("first", "--controller", proxy=silent if brokers == 1 else None)
+        target = controller.address
         if brokers == 2:
             self.lead("second", "--join", target, "--broker-id", 2, proxy=silent)
             controller.wait_for_output("broker 2 is alive")
@@ -107,5 +103,5 @@ class SilentBrokerTest(ProgramTestCase):
         self.lags_follow_the_source(brokers=2)
 
     def test_too_little_memory_is_refused(self):
-        target, _ = self.lead("target")
+        target = self.lead("target").address
         self.assert_one_line(EXIT_USAGE, ["--memory", "8388608"], "mirror", "--source", target, "--target", target, "--topic", "t", "--memory", "1MB")

@@ -89,9 +89,7 @@ class RecreatedTopicTest(TwoLeadersTestCase):
         log_dir = write_log_dir(self.work / self._testMethodName / letters, log(letters), "source", topic_id=letters)
         for index in range(1, partitions):
             shutil.copytree(log_dir / "orders-0", log_dir / f"orders-{index}")
-        run = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0", "--advertise", self.source.proxy.address)
-        self.addCleanup(run.kill)
-        self.source.proxy.connect_to(int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1]))
+        self.lead(log_dir, proxy=self.source.proxy)
 
     def assert_states(self, partitions, expected):
         """Copies 2 partitions, and then lets the source create the topic again."""

@@ -73,7 +73,7 @@ class EmptiedLogTest(TwoLeadersTestCase):
         """With as many records on their way as were copied, the log ends where the note says."""
         for number, (release, on_their_way, loses_notes) in enumerate(itertools.product((None, "2.4"), (2, COPIED), (False, True))):
             with self.subTest(release=release, on_their_way=on_their_way, loses_notes=loses_notes):
-                self.source, self.target = self.lead(f"source{number}"), self.lead(f"target{number}")
+                self.source, self.target = self.new_cluster(f"source{number}"), self.new_cluster(f"target{number}")
                 self.target.proxy.release = release
                 self.source.create("orders")
                 self.check_loss(on_their_way, loses_notes)
@@ -89,7 +89,7 @@ class EmptiedLogTest(TwoLeadersTestCase):
 
         for number, (release, on_their_way) in enumerate(itertools.product((None, "2.4"), (2, COPIED))):
             with self.subTest(release=release, on_their_way=on_their_way):
-                self.source, self.target = self.lead(f"source{number}"), self.lead(f"target{number}")
+                self.source, self.target = self.new_cluster(f"source{number}"), self.new_cluster(f"target{number}")
                 self.target.proxy.release = release
                 self.source.create("orders")
                 self.source.produce("orders", 0, range(COPIED))

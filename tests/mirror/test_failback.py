@@ -102,7 +102,7 @@ class FailbackTest(TwoLeadersTestCase):
                 for snapshot in directory.glob("*.snapshot"):
                     snapshot.unlink()
                 (directory / f"{0:020}.log").write_bytes(b"".join(batch.at(offset) for offset, batch in enumerate(log) if batch))
-        return self.lead(cluster.log_dir.name, *flags)
+        return self.new_cluster(cluster.log_dir.name, *flags)
 
     def fail_over(self, old, new):
         self.target, self.source = self.with_logs(self.target, {"orders": [old]}), self.with_logs(self.source, {"orders": [new]})

@@ -39,10 +39,10 @@ def batch_contents(partition_dir):
 
 class CopyTestCase(ProgramTestCase):
     @classmethod
-    def lead(cls, name, host, *flags):
+    def lead_at(cls, name, host, *flags):
+        """Returns the address of a broker that clients reach by this host."""
         port = free_port_range(1)
-        cls.start("lead", "--log-dir", cls.work / name, "--listen", f"{NEAR}:{port}", "--advertise", f"{host}:{port}",
-                  *flags).wait_for_output("listening on")
+        cls.lead(name, "--advertise", f"{host}:{port}", *flags, listen=f"{NEAR}:{port}")
         return f"{host}:{port}"
 
     def mirror(self, source, target, topic, *flags):
@@ -56,8 +56,8 @@ class RequestSizeTest(CopyTestCase):
     """The target closes connections at requests that are smaller than the source's batches."""
 
     def copy(self, name, *flags):
-        source = self.lead(f"{name}-source", NEAR, "--generate", "orders:4:8MB", "--generate-batch-bytes", 400_000)
-        target = self.lead(f"{name}-target", NEAR, "--property", "socket.request.max.bytes=300000")
+        source = self.lead_at(f"{name}-source", NEAR, "--generate", "orders:4:8MB", "--generate-batch-bytes", 400_000)
+        target = self.lead_at(f"{name}-target", NEAR, "--property", "socket.request.max.bytes=300000")
         broker = self.runs[-1]
         run = self.mirror(source, target, "orders", "--until", "caught-up", *flags)
         self.assertEqual(run.wait(), EXIT_DONE, str(run))
@@ -82,7 +82,7 @@ class FarTest(CopyTestCase):
     def set_up_class(cls):
         cls.line = cls.enterClassContext(delay_line(cls.work))
         pathlib.Path("/proc/sys/net/ipv4/tcp_wmem").write_text("4096 16384 131072")  # of the line's namespace
-        cls.source = cls.lead("source", FAR, "--generate", f"orders:{PARTITIONS}:60MB")
+        cls.source = cls.lead_at("source", FAR, "--generate", f"orders:{PARTITIONS}:60MB")
 
     def setUp(self):
         self.line.set_round_trip(2, milliseconds=40)
@@ -111,7 +111,7 @@ class FarTest(CopyTestCase):
         self.check(EXIT_DONE, "verify", f"kafka://{self.source}/orders", copy)
 
     def test_a_mirror_adds_connections_on_both_sides_and_closes_them_later(self):
-        target = self.lead("both", FAR)
+        target = self.lead_at("both", FAR)
         run = self.mirror(self.source, target, "orders")
         self.wait_for_connections(run, self.source, PARTITIONS + 2)
         run.wait_for_output(f"{PARTITIONS}/{PARTITIONS} partitions caught up")
@@ -122,18 +122,18 @@ class FarTest(CopyTestCase):
         self.assert_same_records(self.source, target, "orders")
 
     def test_a_mirror_continues_with_the_connections_that_brokers_allow(self):
-        source = self.lead("few-source", FAR, "--generate", "orders:16:40MB", "--property", "max.connections.per.ip=10")
-        target = self.lead("few-target", FAR, "--property", "max.connections.per.ip=14")
+        source = self.lead_at("few-source", FAR, "--generate", "orders:16:40MB", "--property", "max.connections.per.ip=10")
+        target = self.lead_at("few-target", FAR, "--property", "max.connections.per.ip=14")
         self.finish(self.mirror(source, target, "orders", "--until", "caught-up"))
         self.assert_same_records(source, target, "orders")
 
     def test_compressed_batches_are_joined_only_for_a_far_target(self):
-        source, numbers = self.lead("small", NEAR, "--auto-create"), random.Random(1)
+        source, numbers = self.lead_at("small", NEAR, "--auto-create"), random.Random(1)
         lines = "".join(json.dumps({"id": numbers.getrandbits(64), "page": f"/items/{line % 100}"}) + "\n" for line in range(20_000))
         settings = [word for each in ("compression.type=zstd", "batch.size=2000") for word in ("--producer-property", each)]
         subprocess.run([program(), "produce", "--bootstrap-server", source, "--topic", "events", *settings], input=lines, text=True, check=True)
         produced = batch_contents(self.work / "small" / "events-0")
-        far, near = self.lead("joined", FAR), self.lead("closed", NEAR)
+        far, near = self.lead_at("joined", FAR), self.lead_at("closed", NEAR)
         self.finish(self.mirror(source, far, "events", "--until", "caught-up"))
         self.assert_same_records(source, far, "events")
         self.assertLess(len(batch_contents(self.work / "joined" / "events-0")), len(produced) / 2)

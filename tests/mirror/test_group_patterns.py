@@ -11,7 +11,7 @@ class GroupPatternsTest(TwoLeadersTestCase):
         self.source.produce("orders", 0, range(5))
         self.source.commit("billing", "orders", 0, 4)
         home = self.work / self._testMethodName
-        source, store, restored = self.source.proxy.address, home / "backup", self.lead("restored").proxy.address
+        source, store, restored = self.source.proxy.address, home / "backup", self.new_cluster("restored").proxy.address
         a, b = f"kafka://{source}/.*", f"kafka://{self.target.proxy.address}/.*"
         self.check(EXIT_DONE, "backup", "--bootstrap-server", source, "--to", store, "--until", "caught-up")
         # In `backup`, `mirror` and `verify`, a plain name that the source lacks can be a finding of the audit.

@@ -143,7 +143,7 @@ class NamesTest(TwoLeadersTestCase):
         wait_until(lambda: "have another prefix" in first.stderr, lambda: str(first))
 
     def test_two_flows_do_not_get_one_name(self):
-        other = self.lead("other")
+        other = self.new_cluster("other")
         self.fill("sales", source=other)
         for command in (["doctor"], ["mirror", "--dry-run"], ["mirror"]):
             file = self.hub(other, "b->hub.topics.rename = sales=a.orders")

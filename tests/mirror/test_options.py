@@ -10,13 +10,8 @@ from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase,
 
 class MirrorOptionsTest(ProgramTestCase):
     @classmethod
-    def lead(cls, name, *flags):
-        run = cls.start("lead", "--log-dir", cls.work / name, "--listen", "127.0.0.1:0", *flags)
-        return run.wait_for_output(r"listening on (\S+)")[1]
-
-    @classmethod
     def set_up_class(cls):
-        cls.source = cls.lead("source", "--generate", "orders:6:6MB")
+        cls.source = cls.lead("source", "--generate", "orders:6:6MB").address
 
     def file(self, target, *lines):
         path = self.work / "mirror.properties"
@@ -26,14 +21,14 @@ class MirrorOptionsTest(ProgramTestCase):
 
     def test_a_throttled_mirror_keeps_to_its_rate(self):
         began = time.monotonic()
-        run = self.check(EXIT_DONE, "mirror", "--source", self.source, "--target", self.lead("throttled"), "--topic", "orders",
+        run = self.check(EXIT_DONE, "mirror", "--source", self.source, "--target", self.lead("throttled").address, "--topic", "orders",
                          "--throttle", "2MB/s", "--until", "caught-up")
         # Of the 6 MB one may come as a burst, and one response may hold more than was asked for.
         self.assertGreater(time.monotonic() - began, 1.5)
         self.assertIn("throttled to 2.00 MB/s", run.output)
 
     def test_the_rate_changes_at_sighup(self):
-        target = self.lead("freed")
+        target = self.lead("freed").address
         run = self.start("mirror", "--config", self.file(target, "throttle = 1kB/s"))
         run.wait_for_output("throttled to 1.00 kB/s")
         run.wait_for_output("created topic a.orders")
@@ -45,13 +40,13 @@ class MirrorOptionsTest(ProgramTestCase):
 
     def test_a_time_limit_ends_the_run_and_names_what_lags(self):
         slow = ("--throttle", "1kB/s", "--until", "caught-up", "--timeout", "3s", "--topic", "orders")
-        for command in (("mirror", "--source", self.source, "--target", self.lead("late")),
+        for command in (("mirror", "--source", self.source, "--target", self.lead("late").address),
                         ("follow", "--bootstrap-server", self.source, "--log-dir", self.work / "late-copy")):
             run = self.check(EXIT_RUNTIME, *command, *slow)
             self.assertRegex(run.stderr, r"not caught up within 3s: orders-\d (lags by \d+ offsets|is [a-z_]+).* and \d more\n")
 
     def test_mirrors_with_the_same_file_share_the_work(self):
-        target = self.lead("shared")
+        target = self.lead("shared").address
         config = self.file(target)
         runs = [self.start("mirror", "--config", config, "--format", "json") for _ in range(2)]
 
@@ -67,13 +62,13 @@ class MirrorOptionsTest(ProgramTestCase):
                    f"kafka://{target}/orders")
 
     def test_a_first_run_copies_everything_before_it_ends(self):
-        run = self.check(EXIT_DONE, "mirror", "--config", self.file(self.lead("first")), "--until", "caught-up")
+        run = self.check(EXIT_DONE, "mirror", "--config", self.file(self.lead("first").address), "--until", "caught-up")
         self.assertRegex(run.stdout, r"caught up: [\d.]+ MB, \d+ records of 6 partitions")
 
     def test_mirrors_between_the_same_clusters_may_copy_different_topics(self):
         """As while a changed file reaches one machine after the other."""
-        other = self.lead("two-topics", "--generate", "orders:4:100KB", "--generate", "sales:4:100KB")
-        target = self.lead("both")
+        other = self.lead("two-topics", "--generate", "orders:4:100KB", "--generate", "sales:4:100KB").address
+        target = self.lead("both").address
         runs = []
         for topics in ("orders", "orders, sales"):
             file = self.file(target, f"topics = {topics}", f"a.bootstrap.servers = {other}")

@@ -1,15 +1,12 @@
 """`slipstream mirror` between embedded leaders."""
 
-import contextlib
 import pathlib
 import re
 import shutil
-import socket
-import struct
 import subprocess
-import threading
 import time
 
+from tests.mirror.request_gate import Gate
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, ProgramTestCase, program, wait_until
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
@@ -17,99 +14,20 @@ from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_
 PRODUCE, FETCH = 0, 1
 
 
-class Gate:
-    """Passes connections on to a broker. Holds back the first requests of one kind until `requests` of them have arrived.
-    `loses`: of how many of them the response does not arrive, because the connection breaks. With `passes_new` it holds back
-    nothing on new connections."""
-
-    def __init__(self, requests, kind, loses=0):
-        self.requests, self.kind, self.seen, self.passing = requests, kind, 0, threading.Condition()
-        self.loses, self.breaking, self.passes_new = loses, set(), False
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.sockets = [self.listener]
-        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
-
-    def open(self, broker):
-        threading.Thread(target=self._accept, args=(broker,), daemon=True).start()
-
-    def let_all_pass(self):
-        with self.passing:
-            self.requests = 0
-            self.passing.notify_all()
-
-    def close(self):
-        for each in self.sockets:
-            each.close()
-
-    def _accept(self, broker):
-        while True:
-            try:
-                client, _ = self.listener.accept()
-            except OSError:
-                return  # closed
-            host, port = broker.split(":")
-            server = socket.create_connection((host, int(port)))
-            self.sockets += [client, server]
-            held, kind = [], None if self.passes_new else self.kind
-            for work in ((self._read_requests, client, held, kind), (self._send_requests, server, held, kind),
-                         (self._return_responses, server, client)):
-                threading.Thread(target=self._until_closed, args=work, daemon=True).start()
-
-    @staticmethod
-    def _until_closed(work, *arguments):
-        with contextlib.suppress(OSError):  # the mirror or the test has ended
-            work(*arguments)
-
-    def _read_requests(self, client, held, kind):
-        stream = client.makefile("rb")
-        while size := stream.read(4):
-            request = size + stream.read(struct.unpack(">i", size)[0])
-            with self.passing:
-                held.append(request)
-                self.seen += self._is_of(kind, request)
-                self.passing.notify_all()
-        with self.passing:
-            held.append(b"")
-            self.passing.notify_all()
-
-    def _send_requests(self, server, held, kind):
-        while True:
-            with self.passing:
-                self.passing.wait_for(lambda: held and (not self._is_of(kind, held[0]) or self.seen >= self.requests))
-                request = held.pop(0)
-                if self._is_of(kind, request) and self.loses > 0:
-                    self.loses -= 1
-                    self.breaking.add(server)
-            if not request:
-                server.shutdown(socket.SHUT_WR)
-                return
-            server.sendall(request)
-
-    @staticmethod
-    def _is_of(kind, request):
-        return kind is not None and request[4:6] == struct.pack(">h", kind)
-
-    def _return_responses(self, server, client):
-        while (data := server.recv(1 << 16)) and server not in self.breaking:
-            client.sendall(data)
-        client.shutdown(socket.SHUT_WR)
-
-
 class MirrorRunsTest(ProgramTestCase):
     @classmethod
-    def lead(cls, name, *flags):
-        run = cls.start("lead", "--log-dir", cls.work / name, "--listen", f"127.0.0.1:{free_port_range(1)}", *flags)  # some restart
-        return run.wait_for_output(r"listening on (\S+)")[1]
+    def new_broker(cls, name, *flags, proxy=None):
+        """Returns its address. The port stays reserved, since some brokers restart."""
+        return cls.lead(name, *flags, listen=f"127.0.0.1:{free_port_range(1)}", proxy=proxy).address
 
     @classmethod
     def set_up_class(cls):
-        cls.source = cls.lead("source", "--generate", "orders:40:1MB")
+        cls.source = cls.new_broker("source", "--generate", "orders:40:1MB")
 
     def test_a_start_reads_no_record_where_nothing_has_moved(self):
         gate = Gate(0, FETCH)
         self.addCleanup(gate.close)
-        target = self.lead("noted", "--advertise", gate.address)
-        gate.open(target)
+        self.new_broker("noted", proxy=gate)
         flags = ("mirror", "--source", self.source, "--target", gate.address, "--topic", "orders")
         self.assertIn("records of 40 partitions", self.check(EXIT_DONE, *flags, "--until", "caught-up", seconds=60).stdout)
         run = self.start(*flags)
@@ -120,7 +38,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_a_run_without_news_waits_for_nothing(self):
         """The notes are stored already, so the run has no reason to wait for them at its end."""
-        target = self.lead("at-rest")
+        target = self.new_broker("at-rest")
 
         def seconds():
             run = self.check(EXIT_DONE, "mirror", "--source", self.source, "--target", target, "--topic", "orders", "--until", "caught-up")
@@ -129,7 +47,7 @@ class MirrorRunsTest(ProgramTestCase):
         wait_until(lambda: seconds() < 1.5, "a quick run")  # a busy machine may need several
 
     def test_new_copies_begin_where_the_user_says(self):
-        source, target = self.lead("history", "--auto-create", "--generate", "history:2:100KB"), self.lead("from-now", "--auto-create")
+        source, target = self.new_broker("history", "--auto-create", "--generate", "history:2:100KB"), self.new_broker("from-now", "--auto-create")
         flags = ("mirror", "--source", source, "--target", target, "--topic", "history.*", "--start-at", "end", "--until", "caught-up")
         self.assertIn("0 B, 0 records of 2 partitions", self.check(EXIT_DONE, *flags).stdout)
         for topic in ("history", "history-of-later"):
@@ -140,7 +58,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_a_group_gets_its_place_in_a_copy_that_begins_later(self):
         """The group gets its offset before the first record is copied, and the mirror does not warn about it."""
-        source, target = self.lead("read", "--auto-create"), self.lead("unread")
+        source, target = self.new_broker("read", "--auto-create"), self.new_broker("unread")
         self.produce(source, "novel", *"abcdef")
         reader = self.start("-b", source, "-G", "readers", "-X", "auto.offset.reset=earliest", "-c", "3", "novel", command="kcat")
         self.assertEqual(reader.wait(), EXIT_DONE)
@@ -169,7 +87,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_a_failback_after_an_unplanned_failover(self):
         """The old source has records that were never copied. They stay, are kept in files, and the others arrive behind them."""
-        east, west = self.lead("east", "--auto-create"), self.lead("west")
+        east, west = self.new_broker("east", "--auto-create"), self.new_broker("west")
         self.produce(east, "ledger", "copied-1", "copied-2")
         self.copy_back(east, west, "ledger", EXIT_DONE)
         self.produce(east, "ledger", "a:1|key\tonly-in-the-east", keyed=True)
@@ -198,7 +116,7 @@ class MirrorRunsTest(ProgramTestCase):
         run = next(run for run in self.runs if run.running and str(self.work / name) in run.args)
         self.assertEqual(run.terminate(), EXIT_DONE)
         change(self.work / name)
-        self.start("lead", "--log-dir", self.work / name, "--listen", address, *flags).wait_for_output("listening on")
+        self.lead(name, *flags, listen=address)
 
     def delete_records(self, name, address, topic, before):
         """As retention does."""
@@ -215,7 +133,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def fail_over(self, name):
         """The old and the new source, which have two records in common. The old one has two more, which were never copied."""
-        old, new = self.lead(f"{name}-old", "--auto-create"), self.lead(f"{name}-new")
+        old, new = self.new_broker(f"{name}-old", "--auto-create"), self.new_broker(f"{name}-new")
         self.produce(old, name, "copied-1", "copied-2")
         self.copy_back(old, new, name, EXIT_DONE)
         self.produce(old, name, "lost-1", "lost-2")
@@ -261,7 +179,7 @@ class MirrorRunsTest(ProgramTestCase):
         gate = Gate(100, PRODUCE)
         self.addCleanup(gate.close)
         self.change("busy-old", old, lambda log_dir: None, "--advertise", gate.address)
-        gate.open(old)
+        gate.connect_to(int(old.rpartition(":")[2]))
         run = self.start("mirror", "--source", new, "--target", gate.address, "--topic", "busy", "--start-at", "busy-0=2",
                          "--uncopied-dir", self.work / "uncopied")
         wait_until(lambda: gate.seen, lambda: f"the first batch of {run}")
@@ -273,7 +191,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_an_aborted_transaction_at_the_target_doubles_nothing(self):
         """Aborted records are no reason to warn that the target has duplicates."""
-        source, target = self.lead("plain", "--auto-create"), self.lead("aborted")
+        source, target = self.new_broker("plain", "--auto-create"), self.new_broker("aborted")
         self.produce(source, "calm", "first")
         self.copy_back(source, target, "calm", EXIT_DONE)
         self.append("aborted", target, "calm", batch_of_one(1, b"aborted", attributes=TRANSACTIONAL), end_of_transaction(2, ABORT))
@@ -283,10 +201,10 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_records_count_as_copied_though_the_response_was_lost(self):
         """Old records are not sent again, since a leader may have forgotten their producer. The mirror looks what the target has."""
-        source = self.lead("aged", "--auto-create")
+        source = self.new_broker("aged", "--auto-create")
         gate = Gate(0, PRODUCE)
         self.addCleanup(gate.close)
-        gate.open(self.lead("forgetful", "--advertise", gate.address))
+        self.new_broker("forgetful", proxy=gate)
         self.produce(source, "aged", "creates the topic")
         self.copy_back(source, gate.address, "aged", EXIT_DONE)
         log = self.work / "aged-records" / "aged-0" / f"{0:020}.log"
@@ -299,7 +217,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_a_mirror_that_runs_on_after_a_failover_stops(self):
         """If it copied on after the records that clients write to the target, a failback would leave those records out."""
-        east, west = self.lead("east-again", "--auto-create"), self.lead("west-again")
+        east, west = self.new_broker("east-again", "--auto-create"), self.new_broker("west-again")
         self.produce(east, "journal", "copied")
         self.copy_back(east, west, "journal", EXIT_DONE)
         running = self.start("mirror", "--source", east, "--target", west, "--topic", "journal")
@@ -314,7 +232,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_each_failover_keeps_its_own_records(self):
         """Those of one cluster lie in one log dir, and a record is written to the new source once."""
-        clusters = [self.lead("north", "--auto-create"), self.lead("south")]
+        clusters = [self.new_broker("north", "--auto-create"), self.new_broker("south")]
         self.produce(clusters[0], "diary", "begin")
         self.copy_back(*clusters, "diary", EXIT_DONE)
         log_dirs = []
@@ -337,7 +255,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_the_records_of_a_log_dir_wait_for_the_end_of_a_transaction(self):
         """A run stops at an open transaction. A later run writes the remaining records after the commit."""
-        target = self.lead("waiting", "--auto-create")
+        target = self.new_broker("waiting", "--auto-create")
         self.produce(target, "open", "there")
         log = self.work / "growing" / "open-0" / f"{0:020}.log"
         log.parent.mkdir(parents=True)
@@ -351,7 +269,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual([line.split("\t")[-1] for line in self.records(target, "open")], ["there", "before", "within", "behind"])
 
     def test_a_transaction_without_an_end_can_be_left_out(self):
-        target = self.lead("ending", "--auto-create")
+        target = self.new_broker("ending", "--auto-create")
         self.produce(target, "cut", "there")
         log = self.work / "final" / "cut-0" / f"{0:020}.log"
         log.parent.mkdir(parents=True)
@@ -363,11 +281,11 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_a_failback_after_a_link(self):
         """An exact copy has no notes of a mirror: the offsets tell where it ended."""
-        old = self.lead("linked", "--generate", "exact:1:100KB")
+        old = self.new_broker("linked", "--generate", "exact:1:100KB")
         copy = shutil.copytree(self.work / "linked", self.work / "promoted", ignore=shutil.ignore_patterns(".lock"))
         properties = (copy / "meta.properties").read_text()
         (copy / "meta.properties").write_text(re.sub("(cluster.id=).{4}", r"\1west", properties))
-        new = self.lead("promoted")
+        new = self.new_broker("promoted")
         self.produce(old, "exact", "only-in-the-old")
         self.produce(new, "exact", "after-the-failover", "and-another")
         self.assertRegex(self.copy_back(new, old, "exact", EXIT_RUNTIME).stderr, "exact-0 has records from offset .* that were never copied")
@@ -379,11 +297,10 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_waiting_batches_share_produce_requests(self):
         """Batches that pile up while requests are on their way share the next requests."""
-        source = self.lead("live", "--generate", "live:1:1000")
+        source = self.new_broker("live", "--generate", "live:1:1000")
         gate = Gate(0, PRODUCE)
         self.addCleanup(gate.close)
-        target = self.lead("distant", "--advertise", gate.address)
-        gate.open(target)
+        target = self.new_broker("distant", proxy=gate)
         run = self.start("mirror", "--source", source, "--target", gate.address, "--topic", "live")
         run.wait_for_output("1/1 partitions caught up")
         gate.requests = 10_000
@@ -400,11 +317,10 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertLess(gate.seen, 100, "produce requests")
 
     def test_a_first_batch_on_its_way_is_not_written_again_by_the_next_mirror(self):
-        source = self.lead("shared", "--generate", "shared:2:100KB")
+        source = self.new_broker("shared", "--generate", "shared:2:100KB")
         gate = Gate(100, PRODUCE)
         self.addCleanup(gate.close)
-        target = self.lead("slow", "--advertise", gate.address)
-        gate.open(target)
+        target = self.new_broker("slow", proxy=gate)
         flags = ("mirror", "--source", source, "--target", gate.address, "--topic", "shared", "--group-id", "copiers")
         runs = [self.start(*flags)]
         wait_until(lambda: gate.seen, lambda: f"the first batches of {runs[0]}")
@@ -420,7 +336,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.check(EXIT_DONE, "verify", "--records", "--max-lag", "0", f"kafka://{source}/shared", f"kafka://{target}/shared")
 
     def test_a_refused_group_is_named_once(self):
-        target = self.lead("group-in-use", "--generate", "other:1:1000")
+        target = self.new_broker("group-in-use", "--generate", "other:1:1000")
         consumer = self.start("-b", target, "-G", "copiers", "other", command="kcat")  # consumers and mirrors cannot share a group
         consumer.wait_for_output("Group copiers rebalanced")
         run = self.start("mirror", "--source", self.source, "--target", target, "--topic", "orders", "--group-id", "copiers")
@@ -429,13 +345,13 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(run.output.count("cannot join group"), 1, str(run))
 
     def test_a_topic_that_the_target_refuses_ends_the_run(self):
-        run = self.check(EXIT_RUNTIME, "mirror", "--source", self.source, "--target", self.lead("refusing"), "--topic", "orders",
+        run = self.check(EXIT_RUNTIME, "mirror", "--source", self.source, "--target", self.new_broker("refusing"), "--topic", "orders",
                          "--replication-factor", "3", "--until", "caught-up", seconds=60)
         self.assertRegex(run.stderr, "the target refuses to create topic orders: INVALID_REPLICATION_FACTOR")
 
     def test_a_batch_above_segment_bytes_names_that_setting(self):
         """Advice to raise max.message.bytes would not help here."""
-        source, target = self.lead("large", "--auto-create"), self.lead("segments")
+        source, target = self.new_broker("large", "--auto-create"), self.new_broker("segments")
         self.produce(source, "bulk", "x" * 5000)
         run = self.check(EXIT_RUNTIME, "mirror", "--source", source, "--target", target, "--topic", "bulk", "--until", "caught-up",
                          "--topic-config", "segment.bytes=2000")
@@ -445,7 +361,7 @@ class MirrorRunsTest(ProgramTestCase):
         flags = ("lead", "--log-dir", self.work / "lost", "--listen")
         source = self.start(*flags, f"127.0.0.1:{free_port_range(1)}", "--generate", "few:1:1MB")
         address = source.wait_for_output(r"listening on (\S+)")[1]
-        run = self.start("mirror", "--source", address, "--target", self.lead("lonely"), "--topic", "few")
+        run = self.start("mirror", "--source", address, "--target", self.new_broker("lonely"), "--topic", "few")
         run.wait_for_output("1/1 partitions caught up")
         source.kill()
         run.wait_for_output("source: .*; trying again")
@@ -456,7 +372,7 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertLess(run.output.count("; trying again"), 4, str(run))
 
     def test_a_flow_that_fails_is_named_while_the_others_go_on(self):
-        target = self.lead("one-of-two")
+        target = self.new_broker("one-of-two")
         config = self.work / "flows.properties"
         config.write_text(f"""clusters = a, b, c
 a.bootstrap.servers = {self.source}

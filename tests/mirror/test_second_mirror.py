@@ -51,7 +51,7 @@ class SecondMirrorTest(TwoLeadersTestCase):
         cases = (OFFSET_COMMIT, ORIGINS, True), (OFFSET_COMMIT, POSITIONS, True), (PRODUCE, "", False)
         for api, group, has_arrived in cases:
             with self.subTest(api=api, group=group):
-                self.target = self.lead(f"target{api}{group}")
+                self.target = self.new_cluster(f"target{api}{group}")
                 first, resume = self.overtake(api, group, has_arrived)
                 resume()
                 self.assertEqual(first.wait(), EXIT_DONE, str(first))

@@ -15,7 +15,7 @@ class RefusedSettingsTest(TwoLeadersTestCase):
 
     def setUp(self):
         super().setUp()
-        self.target = self.lead("hosted", "--property", f"log.retention.ms={WEEK}")
+        self.target = self.new_cluster("hosted", "--property", f"log.retention.ms={WEEK}")
         self.source.produce("orders", 0, range(10))
 
     def refuse(self, is_refused, apis=(CREATE_TOPICS, CHANGE_SETTINGS)):

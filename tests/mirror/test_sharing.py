@@ -17,7 +17,7 @@ class SharingTest(TwoLeadersTestCase):
     def setUp(self):
         super().setUp()
         # Each mirror gets its half at once, so neither has ever copied the other's partition.
-        self.target = self.lead("patient", "--property", "group.initial.rebalance.delay.ms=3000")
+        self.target = self.new_cluster("patient", "--property", "group.initial.rebalance.delay.ms=3000")
         self.source.create("parcels", 2)
         self.source.set("parcels", "retention.ms", HOUR)
         for partition in range(2):

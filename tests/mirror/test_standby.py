@@ -98,7 +98,7 @@ class StandbyTest(TwoLeadersTestCase):
         self.assertEqual([self.target.offset(topic, 0) for topic in ("orders", "clicks")], [5, 7])
 
     def test_two_flows_into_one_topic_are_refused(self):
-        other, file = self.lead("other"), self.work / "hub.properties"
+        other, file = self.new_cluster("other"), self.work / "hub.properties"
         other.create("orders")
         file.write_text(f"clusters=a,b,hub\na.bootstrap.servers={self.source.address}\nb.bootstrap.servers={other.address}\n"
                         f"hub.bootstrap.servers={self.target.address}\na->hub.enabled=true\nb->hub.enabled=true\n"

@@ -3,7 +3,6 @@
 import collections
 import contextlib
 
-from tests.support.client import Client
 from tests.support.counting_proxy import CountingProxy
 from tests.support.messages import EPOCH_END, FETCH, LIST_OFFSETS
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase
@@ -13,28 +12,22 @@ ALL = [(topic, partition) for topic in TOPICS for partition in range(PARTITIONS)
 
 
 class StartRequestsTest(ProgramTestCase):
-    def lead(self, name):
-        """Returns a client that bypasses the proxy. It also has `proxy`, and the proxy's address as `through_proxy`."""
-        proxy = self.enterContext(contextlib.closing(CountingProxy()))
-        address = f"127.0.0.1:{proxy.port}"
-        run = self.start("lead", "--log-dir", self.work / self._testMethodName / name, "--listen", "127.0.0.1:0", "--advertise", address)
-        self.addCleanup(run.kill)
-        proxy.server_port = int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1])
-        client = Client(f"127.0.0.1:{proxy.server_port}")
-        client.proxy, client.through_proxy = proxy, address
-        return client
+    leaders_per_test = True
+
+    def counted_leader(self, name):
+        return self.lead(name, proxy=self.enterContext(contextlib.closing(CountingProxy())))
 
     def setUp(self):
-        self.source, self.target = self.lead("source"), self.lead("target")
+        self.source, self.target = self.counted_leader("source"), self.counted_leader("target")
         for topic in TOPICS:
-            self.source.create(topic, PARTITIONS)
+            self.source.client.create(topic, PARTITIONS)
 
     def produce(self, numbers):
         for topic, partition in ALL:
-            self.source.produce(topic, partition, numbers)
+            self.source.client.produce(topic, partition, numbers)
 
     def mirror(self):
-        self.check(EXIT_DONE, "mirror", "--source", self.source.through_proxy, "--target", self.target.through_proxy, "--topic", ".*",
+        self.check(EXIT_DONE, "mirror", "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", ".*",
                    "--until", "caught-up")
 
     @contextlib.contextmanager
@@ -51,22 +44,22 @@ class StartRequestsTest(ProgramTestCase):
     def test_a_mirror_whose_notes_lack_the_last_records(self):
         self.produce(range(2))
         self.mirror()
-        [group] = [name for name in self.target.groups() if name.startswith("slipstream-mirror-positions")]
-        notes = self.target.committed(group)
+        [group] = [name for name in self.target.client.groups() if name.startswith("slipstream-mirror-positions")]
+        notes = self.target.client.committed(group)
         self.produce(range(2, 5))
         self.mirror()
         for (topic, partition), (offset, note) in notes.items():  # as after a kill
-            self.target.commit(group, topic, partition, offset, note)
+            self.target.client.commit(group, topic, partition, offset, note)
         self.produce(range(5, 6))
         with self.few_requests():
             self.mirror()
         for topic, partition in ALL:
-            self.assertEqual(self.target.read(topic, partition), self.source.read(topic, partition))
+            self.assertEqual(self.target.client.read(topic, partition), self.source.client.read(topic, partition))
 
     def test_the_gate_on_a_copy_with_the_same_offsets(self):
         self.produce(range(2))
         follower = self.work / self._testMethodName / "copy"
-        self.check(EXIT_DONE, "follow", "-b", self.source.through_proxy, "--topic", ".*", "--log-dir", follower, "--until", "caught-up")
-        self.target = self.lead("copy")
+        self.check(EXIT_DONE, "follow", "-b", self.source.proxy.address, "--topic", ".*", "--log-dir", follower, "--until", "caught-up")
+        self.target = self.counted_leader("copy")
         with self.few_requests():
-            self.check(EXIT_DONE, "verify", "--complete", "-b", self.source.through_proxy, "--target", self.target.through_proxy, "--topic", ".*")
+            self.check(EXIT_DONE, "verify", "--complete", "-b", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", ".*")

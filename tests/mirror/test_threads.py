@@ -19,9 +19,8 @@ class Broker(Client):
         self.start()
 
     def start(self):
-        self.run = self.test.start("lead", "--log-dir", self.log_dir, "--listen", self.address)
+        self.run = self.test.lead(self.log_dir, listen=self.address)
         self.test.addCleanup(self.run.kill)
-        self.run.wait_for_output("listening on")
 
     def crash(self):
         self.run.kill()

@@ -103,7 +103,7 @@ class TranslateTest(TwoLeadersTestCase):
         log = [batch_of_one(2 * i, b"same", attributes=TRANSACTIONAL) + end_of_transaction(2 * i + 1, end)
                for i, end in enumerate((COMMIT, ABORT, COMMIT, COMMIT))]
         (self.source.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(log))
-        self.source = self.lead("source")
+        self.source = self.new_cluster("source")
         self.mirror()
         self.assertEqual([self.place(offset) for offset in range(9)], [0, 1, 1, 1, 1, 2, 2, 3, 3])
         self.assertIn("--allow-repeats", self.translate(5, expected=EXIT_RUNTIME, with_source=False)[1])

@@ -31,13 +31,11 @@ class ContainerTest(ProgramTestCase):
 
     def test_ctrl_c_ends_dump(self):
         """While nobody reads what it prints."""
-        lead = self.start("lead", "--log-dir", self.work / "dumped", "--listen", "127.0.0.1:0", "--generate", "orders:1:10MB")
-        lead.wait_for_output("listening on")
+        self.lead("dumped", "--generate", "orders:1:10MB")
         with subprocess.Popen([*AS_PROCESS_1, program(), "dump", "--deep", self.work / "dumped/orders-0"], stdout=subprocess.PIPE) as process:
             process.stdout.read(1)
             self.assertEqual(press_ctrl_c(process), 128 + signal.SIGINT)
 
     def test_ctrl_c_still_stops_lead_cleanly(self):
-        run = self.start("lead", "--log-dir", self.work / "led", "--listen", "127.0.0.1:0", prefix=AS_PROCESS_1)
-        run.wait_for_output("listening on")
+        run = self.lead("led", prefix=AS_PROCESS_1)
         self.assertEqual(press_ctrl_c(run.process), EXIT_DONE, str(run))

@@ -4,7 +4,6 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from tests.support.client import Client
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, program
 
 CENTURY_MS = 100 * 365 * 86_400_000  # nothing may expire while the tests are in use
@@ -32,6 +31,7 @@ def run(*words, **options):
 class ProgramTest(ProgramTestCase):
     """Each test has a directory of its own, `dir`, with the files of `archive` in it."""
 
+    leaders_per_test = True
     archive: str | None = None
 
     def setUp(self):
@@ -41,16 +41,10 @@ class ProgramTest(ProgramTestCase):
             with tarfile.open(Path(__file__).with_name(self.archive)) as archive:
                 archive.extractall(self.dir, filter="data")
 
-    def lead(self, name, *words):
-        """Starts a leader. Returns it and its address."""
-        leader = self.start("lead", "--log-dir", self.dir / name, "--listen", "127.0.0.1:0", *words)
-        self.addCleanup(leader.kill)
-        return leader, leader.wait_for_output(r"listening on (\S+)\n")[1]
-
     def serve(self, name, *words):
         """Starts a leader. Returns it and a client of it."""
-        leader, address = self.lead(name, *words)
-        return leader, Client(address)
+        leader = self.lead(name, *words)
+        return leader, leader.client
 
     def stop(self, *leaders):
         for leader in leaders:

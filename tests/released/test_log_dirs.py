@@ -33,13 +33,14 @@ class LogDirsTest(ProgramTest):
             with self.subTest(name=name):
                 before = self.records(name)
                 self.assertTrue(before)
-                leader, _ = self.lead(name)
+                leader = self.lead(name)
                 self.stop(leader)
                 self.assertEqual(self.records(name), before)
 
     def test_following(self):
         before = self.records("copied")
-        leader, address = self.lead("led")
+        leader = self.lead("led")
+        address = leader.address
         self.output_of("produce", "--bootstrap-server", address, "--topic", "lines", input="one more\n")
         self.output_of(
             "follow", "--bootstrap-server", address, "--topic", "orders,other,lines", "--log-dir", self.dir / "copied",

@@ -123,17 +123,19 @@ class ReleasedTest(ProgramTest):
                 config = self.dir / f"{number}.properties"
                 config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()), encoding="utf-8")
                 properties = [word for key, value in settings.items() for word in ("--property", f"{key}={value}")]
-                leader, _ = self.lead(f"lead-{number}", "--config", config, *properties)
+                leader = self.lead(f"lead-{number}", "--config", config, *properties)
                 self.stop(leader)
 
     def test_flags_fields_and_exit_codes(self):
-        first, address = self.lead(
+        first = self.lead(
             "leader", "--advertise", "localhost:9092", "--generate", "orders:2:1M", "--generate", "other:1:64K",
             "--generate-batch-bytes", "16384", "--generate-epochs", "2", "--segment-bytes", "1048576", "--auto-create",
-        )  # fmt: skip
+        )
+        address = first.address  # fmt: skip
         self.assertNotEqual(address, "")
         self.stop(first)
-        leader, address = self.lead("leader", "--cut", "orders:64K", "--generate", "orders:2:1M")
+        leader = self.lead("leader", "--cut", "orders:64K", "--generate", "orders:2:1M")
+        address = leader.address
         follow = ["follow", "--bootstrap-server", address, "--topic", "orders", "--topic", "oth.r"]
         follow += ["--log-dir", self.dir / "copy-1", "--log-dir", self.dir / "copy-2", "--until", "caught-up"]
         ended = run(*follow, "--format", "json", "--throttle", "50MB/s", "--property", "progress.interval.ms=10")
@@ -165,7 +167,7 @@ class ReleasedTest(ProgramTest):
         self.assertEqual((end["type"], end["outcome"], end["partitions"]), ("end", "identical", 3))
         self.assertEqual(run("verify", self.dir / "leader", copy, "--format", "human").returncode, 0)
 
-        _, other_address = self.lead("other", "--generate", "orders:2:2M", "--generate", "other:1:64K")
+        other_address = self.lead("other", "--generate", "orders:2:2M", "--generate", "other:1:64K").address
         different = run("verify", f"kafka://{other_address}/o.*", copy, "--format", "json")
         self.assertEqual(different.returncode, 4, different.stderr)
         differences = [line for line in json_lines(different) if line["type"] == "difference"]

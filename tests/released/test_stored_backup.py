@@ -62,7 +62,7 @@ class BackupTest(ProgramTest):
 
     def test_a_restore_point_restores_into_a_cluster(self):
         leader, client = self.serve("running")
-        address = leader.wait_for_output(r"listening on (\S+)")[1]
+        address = leader.address
         self.check(EXIT_DONE, "restore", self.backup, "--target", address)
         self.assertEqual(list(client.read("orders", 0).values()), list(numbered("orders", 0, range(10, 20)).values()))
         self.assertEqual(client.committed("readers"), {("orders", 0): (5, "second")})

@@ -43,9 +43,9 @@ class Writer(ProgramTestCase):
     def stored(self) -> Path:
         return self.work / "stored"
 
-    def lead(self, name: str, *words: str) -> tuple[Slipstream, Client]:
-        started = self.start("lead", "--log-dir", self.stored / name, "--listen", "127.0.0.1:0", *words)
-        return started, Client(started.wait_for_output(r"listening on (\S+)\n")[1])
+    def serve(self, name: str, *words: str) -> tuple[Slipstream, Client]:
+        leader = self.lead(self.stored / name, *words)
+        return leader, leader.client
 
     def driver(self, client: Client) -> Driver:
         driver = Driver(client.address, self.work / "driver.log")
@@ -71,7 +71,7 @@ class Writer(ProgramTestCase):
 
     def write_single(self) -> None:
         """Writes `single` with lead, and its copy `followed` with follow."""
-        _, client = self.lead("single")
+        _, client = self.serve("single")
         driver = self.driver(client)
         client.set("1", "log.cleaner.backoff.ms", 100, BROKER)
         client.set("1", "leader.replication.throttled.rate", 50_000_000, BROKER)
@@ -92,7 +92,7 @@ class Writer(ProgramTestCase):
             driver.produce("idempotent", 10, size=20, first=first)
         wait_until(lambda: min(client.read("latest", 0)) == 10, "the first segment is compacted away")
         self.stop_all()
-        _, client = self.lead("single")  # in the next leader epoch
+        _, client = self.serve("single")  # in the next leader epoch
         client.produce("orders", 0, range(20, 30))
         self.check(EXIT_DONE, "follow", "--bootstrap-server", client.address, "--topic", "orders", "--log-dir", self.stored / "followed",
                    "--until", "caught-up")
@@ -100,8 +100,8 @@ class Writer(ProgramTestCase):
 
     def write_cluster(self) -> None:
         """Writes `broker1` to `broker3`. Broker 3 is killed, and misses records, a deletion and a reassignment."""
-        _, controller = self.lead("broker1", "--controller")
-        brokers = {broker: self.lead(f"broker{broker}", "--join", controller.address, "--broker-id", str(broker)) for broker in (2, 3)}
+        _, controller = self.serve("broker1", "--controller")
+        brokers = {broker: self.serve(f"broker{broker}", "--join", controller.address, "--broker-id", str(broker)) for broker in (2, 3)}
         clients = {1: controller} | {broker: client for broker, (_, client) in brokers.items()}
         driver = self.driver(controller)
         driver.create_topic("shared", [[1, 2, 3], [2, 3, 1], [3, 1, 2]], min_insync_replicas=2, retention_ms=CENTURY_MS)
@@ -127,7 +127,7 @@ class Writer(ProgramTestCase):
 
     def write_backup(self) -> None:
         """Writes `backup`, its source `backed-up`, and the times of its restore points in `restore-points`."""
-        leader, client = self.lead("backed-up")
+        leader, client = self.serve("backed-up")
         driver = self.driver(client)
         driver.create_topic("pruned", [[1]])
         client.produce("pruned", 0, range(10))
@@ -155,7 +155,7 @@ class Writer(ProgramTestCase):
 
         driver.delete_topic("deleted")
         assert leader.terminate() == EXIT_DONE, str(leader)
-        _, client = self.lead("backed-up", "--cut", "truncated:1")  # its last batch, so that the backup begins a branch
+        _, client = self.serve("backed-up", "--cut", "truncated:1")  # its last batch, so that the backup begins a branch
         client.produce("truncated", 0, range(10, 13))
         client.produce("orders", 1, range(10, 20))
         client.delete_records("orders", 0, 10)
@@ -168,7 +168,7 @@ class Writer(ProgramTestCase):
 
     def write_mirror(self) -> None:
         """Writes `mirror-source` and `mirror-target`. Record N of the source has offset N - 10 at the target."""
-        (_, source), (_, target) = self.lead("mirror-source"), self.lead("mirror-target")
+        (_, source), (_, target) = self.serve("mirror-source"), self.serve("mirror-target")
         self.driver(source).create_topic("orders", [[1]] * 2, retention_ms=CENTURY_MS)
         for partition in (0, 1):
             source.produce("orders", partition, range(10))
@@ -195,7 +195,7 @@ class Writer(ProgramTestCase):
     def write_unfinished_restores(self) -> None:
         """Writes the backup `thirds`, and restores of it that broke off: the log dirs `unfinished` and `unfinished-with-hole`, and the
         cluster `unfinished-cluster`. Each third of `orders` is an object. A newer restore point has ten more records."""
-        _, source = self.lead("thirds-source")
+        _, source = self.serve("thirds-source")
         source.create("orders")
         source.create("wide")
         source.put("wide", 0, [("key", "x" * 200_000)])
@@ -218,7 +218,7 @@ class Writer(ProgramTestCase):
             return b"record 29 of" in read_log(log_dir / "orders-0")
 
         wait_until(passes_the_damage, "a restore with a hole")
-        _, target = self.lead("unfinished-cluster")
+        _, target = self.serve("unfinished-cluster")
         self.check(EXIT_DIVERGENCE, *restore, "--topic", "orders", "--target", target.address)
         self.keep_for_a_century(target)
         change_byte(second)
@@ -237,8 +237,8 @@ class Writer(ProgramTestCase):
         """
         proxy = Proxy()
         self.addCleanup(proxy.close)
-        _, source = self.lead("keys-source", "--property", "log.cleaner.backoff.ms=100")
-        _, target = self.lead("keys-target", "--advertise", proxy.address)
+        _, source = self.serve("keys-source", "--property", "log.cleaner.backoff.ms=100")
+        _, target = self.serve("keys-target", "--advertise", proxy.address)
         proxy.connect_to(int(target.address.split(":")[1]))
         missing = ("marked", "repaired", "interrupted")
         mirror = ("mirror", "--source", source.address, "--target", proxy.address, *KEYS_FLAGS, "--until", "caught-up")
@@ -284,7 +284,7 @@ class Writer(ProgramTestCase):
 
     def write_link(self, target: KafkaCluster) -> None:
         """Writes `link`, and its source `source`. The link copies `orders`, and has promoted `moved`."""
-        _, source = self.lead("source")
+        _, source = self.serve("source")
         driver = self.driver(source)
         driver.create_topic("orders", [[1]] * 2, retention_ms=-1)
         driver.produce("orders", 200, size=20)

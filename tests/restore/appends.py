@@ -17,7 +17,7 @@ def old(numbers):
 
 class AppendTestCase(TwoLeadersTestCase):
     def setUp(self):
-        self.cluster = self.lead("cluster")
+        self.cluster = self.new_cluster("cluster")
         self.cluster.create("orders", 2)
         self.backup = self.work / self._testMethodName / "backup"
 

@@ -127,7 +127,7 @@ class RefusalTest(AppendTestCase):
         self.write(range(20))
         self.back_up()
         self.source = self.cluster
-        self.cluster = self.target = self.lead("target")
+        self.cluster = self.target = self.new_cluster("target")
         mirror = self.start(*self.mirror_args())
         mirror.wait_for_output("2/2 partitions caught up")
         self.assertIn("--from-offset 0", self.append(expected=EXIT_CANNOT_START).stderr)

@@ -99,7 +99,7 @@ class ClaimTest(RestoreTestCase):
         self.assertEqual((others[0].wait(), self.target.read("orders", 0)), (EXIT_DONE, RECORDS))
 
     def test_the_claim_does_not_wait_for_the_rebalance_delay(self):
-        self.target = self.lead("patient", "--property", "group.initial.rebalance.delay.ms=3600000")
+        self.target = self.new_cluster("patient", "--property", "group.initial.rebalance.delay.ms=3600000")
         for name in ("orders", "other"):
             self.assertEqual(self.restore(name=name).complaints, [])
 
@@ -196,7 +196,7 @@ class RetentionTest(RestoreTestCase):
                 return call.forward()
             return {"throttle_ms": 0, "topics": [{"name": topic["name"], "type": 2, "error": POLICY_VIOLATION, "reason": "not here"}]}
 
-        self.target = self.lead("hosted", "--property", f"log.retention.ms={YEAR}")
+        self.target = self.new_cluster("hosted", "--property", f"log.retention.ms={YEAR}")
         self.target.proxy.rules = dict.fromkeys((CREATE_TOPICS, CHANGE_SETTINGS), refuse_endless)
         for name in ("untouched", "changed"):
             self.assertIn("refuses endless retention", self.restore(name=name).stderr)

@@ -69,9 +69,9 @@ class ResumeTest(RestoreTestCase):
 
     def test_a_foreign_batch_at_the_end_of_a_kept_log_is_replaced(self):
         self.break_off_at(self.back_up_three_days()[2])
-        other = self.start("lead", "--log-dir", self.home / "other", "--listen", "127.0.0.1:0", "--auto-create")
+        other = self.lead(self.home / "other", "--auto-create")
         self.addCleanup(other.kill)
-        self.address = other.wait_for_output(r"listening on (\S+)")[1]
+        self.address = other.address
         self.produce("orders", "foreign")
         [segment] = (self.restored / "orders-0").glob("*.log")
         epoch = segment.read_bytes()[12:16]
@@ -84,7 +84,7 @@ class ResumeTest(RestoreTestCase):
     def test_kills_change_nothing_in_the_result(self):
         self.leader.kill()
         shutil.rmtree(self.home / "source")
-        self.lead("source", "--generate", "large:4:200MB", "--generate", "small:20:1MB")
+        self.use_leader("source", "--generate", "large:4:200MB", "--generate", "small:20:1MB")
         self.back_up()
         for megabytes in (0, 30, 60, 90):
             run = self.start("restore", self.location, "--log-dir", self.restored)

@@ -186,9 +186,8 @@ class LeadSite(Site):
         super().__init__(workspace, self._start())
 
     def _start(self):
-        self._broker = self.workspace.start("lead", "--log-dir", self.log_dir, "--listen", "127.0.0.1:0",
-                                            *(f"--property={setting}" for setting in BROKER_SETTINGS))
-        return self._broker.wait_for_output(r"listening on (\S+)\n", 240)[1]
+        self._broker = self.workspace.start_lead(self.log_dir, *(f"--property={setting}" for setting in BROKER_SETTINGS))
+        return self._broker.address
 
     @contextlib.contextmanager
     def killed(self):

@@ -12,11 +12,12 @@ from tests.support.kafka_wire import PRODUCE, WireClient, array, data, int16, in
 from tests.support.letter_logs import batch, last_epoch, split
 from tests.support.messages import CREATE_TOPICS
 from tests.support.ports import free_port_range
-from tests.support.program_runs import Slipstream, wait_until
+from tests.support.program_runs import Lead, Slipstream, wait_until
 from tests.support.proxy import Proxy
 
 TOPIC = "orders"
 PATIENCE_SECONDS = 240  # only ends a hang
+WITH_AWS_KEYS = ("env", "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=secret", "AWS_REGION=us-east-1")  # for the proxy that plays Amazon MSK
 STARTING_BROKERS = threading.Semaphore(3)  # so cells begin only as fast as the machine can serve them
 
 
@@ -36,10 +37,15 @@ class Workspace(contextlib.ExitStack):
         return self.directory / f"{name}{next(self._numbers)}"
 
     def start(self, *args: object) -> Slipstream:
-        # The keys are for the proxy that plays Amazon MSK.
-        run = Slipstream(self.directory, *args, prefix=("env", "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=secret", "AWS_REGION=us-east-1"))
+        run = Slipstream(self.directory, *args, prefix=WITH_AWS_KEYS)
         self.callback(run.kill)
         return run
+
+    def start_lead(self, log_dir: pathlib.Path, *flags: object, **options: object) -> Lead:
+        assert not self.interrupted.is_set(), "interrupted"
+        leader = Lead(self.directory, log_dir, *flags, seconds=PATIENCE_SECONDS, **options)
+        self.callback(leader.kill)
+        return leader
 
     def start_proxy(self) -> Proxy:
         self.proxies.append(self.enter_context(contextlib.closing(Proxy())))
@@ -98,10 +104,8 @@ class Cluster:
         self.log_dir = write_log_dir(self._workspace.new_path(self._name), batches, cluster_id or self._name, topic_id)
         self.broker_port = free_port_range(1)
         with STARTING_BROKERS:
-            broker = self._workspace.start("lead", "--log-dir", self.log_dir, "--listen", f"127.0.0.1:{self.broker_port}",
-                                           "--advertise", self.address, *(f"--property={setting}" for setting in self.settings))
-            self._workspace.wait_for(broker, lambda: "listening" in broker.output, "a listener", step=0.05)
-        self.reconnect()
+            broker = self._workspace.start_lead(self.log_dir, *(f"--property={setting}" for setting in self.settings),
+                                                listen=f"127.0.0.1:{self.broker_port}", proxy=self.proxy)
         if self._broker:
             self._broker.kill()
         self._broker = broker

@@ -132,9 +132,8 @@ class LibraryTest(TableTestCase):
         self.check_columns({"library": Library}, at_a_time=30)
 
     def test_an_excluded_topic_is_not_delivered(self):
-        leader = self.start("lead", "--log-dir", self.work / "both", "--listen", "127.0.0.1:0",
-                            "--generate", "hidden:1:1kB", "--generate", "shown:1:1kB")
-        address = leader.wait_for_output(r"listening on (\S+)")[1]
+        leader = self.lead("both", "--generate", "hidden:1:1kB", "--generate", "shown:1:1kB")
+        address = leader.address
         run = self.start(address, ".*", "topics.exclude=hid.*", "", "--until", "caught-up", command=program().with_name("print_deliveries"))
         self.assertEqual(run.wait(), 0, run)
         self.assertRegex(run.stdout, r" \| shown")

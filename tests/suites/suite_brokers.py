@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Mapping
 
 from tests.kafka.kafka_cluster import kafka_script
-from tests.support.program_runs import Slipstream
+from tests.support.program_runs import Lead, Slipstream
 
 KAFKA_CONTROLLER_PORT = 9000
 
@@ -60,11 +60,9 @@ class Brokers:
             settings |= {"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.jaas.config": self.jaas_config()}
         name = f"lead-{min(ports.values())}"
         (work / f"{name}.properties").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        lead = Slipstream(work, "lead", "--log-dir", work / name, "--config", work / f"{name}.properties", *flags,
-                          "--listen", ",".join(f"{protocol}://{self.listen_address(port)}" for protocol, port in ports.items()),
-                          "--advertise", ",".join(f"localhost:{port}" for port in ports.values()))
-        lead.wait_for_output("listening on")
-        return lead
+        return Lead(work, work / name, "--config", work / f"{name}.properties", *flags,
+                    "--advertise", ",".join(f"localhost:{port}" for port in ports.values()),
+                    listen=",".join(f"{protocol}://{self.listen_address(port)}" for protocol, port in ports.items()))
 
     def start_kafka(self, work: pathlib.Path) -> None:
         for broker, port in enumerate(self.ports, 1):

@@ -18,15 +18,17 @@ DAMAGES = {"lost": lambda path: path.unlink(),
 
 
 class LeaderBackupTestCase(ProgramTestCase):
+    leaders_per_test = True
+
     def setUp(self):
         self.home = self.work / self._testMethodName
         self.location, self.restored = self.home / "backup", self.home / "restored"
-        self.lead("source", "--auto-create")
+        self.use_leader("source", "--auto-create")
 
-    def lead(self, name, *flags, listen="127.0.0.1:0"):
-        self.leader = self.start("lead", "--log-dir", self.home / name, "--listen", listen, *flags)
-        self.addCleanup(self.leader.kill)
-        self.address = self.leader.wait_for_output(r"listening on (\S+)")[1]
+    def use_leader(self, name, *flags, **options):
+        """Starts the leader that the other methods talk to from now on."""
+        self.leader = self.lead(name, *flags, **options)
+        self.address = self.leader.address
 
     def produce(self, topic, *lines):
         subprocess.run([program(), "produce", "--bootstrap-server", self.address, "--topic", topic], input="\n".join(lines) + "\n", text=True,

@@ -22,6 +22,7 @@ import unittest
 
 from tests.support import clean_end
 from tests.support.clean_end import end_cleanly_on_signals
+from tests.support.client import Client
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_GAP, EXIT_AUTHENTICATION = range(7)
@@ -112,12 +113,35 @@ class Slipstream:
         return f"{' '.join(self.args)}\n{state}\nstdout:\n{self.stdout[-4000:]}\nstderr:\n{self.stderr[-4000:]}"
 
 
+class Lead(Slipstream):
+    """A run of `slipstream lead` that listens. `address`, `port` and `client` belong to its first listener, and bypass the proxy.
+
+    With `proxy`, a TcpProxy, the broker advertises the proxy's address, and the proxy leads to the broker."""
+
+    def __init__(self, directory, log_dir, *flags, listen="127.0.0.1:0", proxy=None, seconds=60, **options):
+        advertised = ("--advertise", proxy.address) if proxy else ()
+        super().__init__(directory, "lead", "--log-dir", log_dir, "--listen", listen, *advertised, *flags, **options)
+        try:
+            self.address = self.wait_for_output(r"listening on (\S+)\n", seconds)[1]
+        except BaseException:
+            self.kill()  # the caller cannot
+            raise
+
+        self.port = int(self.address.rpartition(":")[2])
+        self.log_dir, self.proxy, self.client = log_dir, proxy, Client(self.address)
+        if proxy:
+            proxy.connect_to(self.port)
+
+
 class ProgramTestCase(unittest.TestCase):
     """One directory a class, and the runs of the program in it. A subclass says in set_up_class() what all its tests need."""
 
     maxDiff = 2000
     work: pathlib.Path
+    runs: list[Slipstream]
     work_parent = None  # where the directory is made; None: where temporary files go
+    leaders_per_test = False  # True: the brokers that a test starts with lead() lie in work/TEST, and end with the test
+    _running_test = None
 
     @classmethod
     def setUpClass(cls):
@@ -162,12 +186,15 @@ class ProgramTestCase(unittest.TestCase):
 
     def run(self, result=None):
         before = len(result.failures) + len(result.errors) if result is not None else 0
+        type(self)._running_test = self
         try:
             result = super().run(result)
         except KeyboardInterrupt:
             if isinstance(result, unittest.TextTestResult):
                 result.printErrors()  # of the tests before: nobody else prints them now
             raise
+        finally:
+            type(self)._running_test = None
         if result is not None and len(result.failures) + len(result.errors) > before:
             type(self).failed = True
         return result
@@ -177,6 +204,17 @@ class ProgramTestCase(unittest.TestCase):
         run = Slipstream(cls.work, *args, **options)
         cls.runs.append(run)
         return run
+
+    @classmethod
+    def lead(cls, log_dir, *flags, **options) -> Lead:
+        """Starts a broker, and waits until it listens. `log_dir` is a name in `work`, or an absolute path. `options` are those of Lead."""
+        test = cls._running_test if cls.leaders_per_test else None
+        parent = cls.work / test._testMethodName if test else cls.work
+        leader = Lead(cls.work, parent / log_dir, *flags, **options)
+        cls.runs.append(leader)
+        if test:
+            test.addCleanup(leader.kill)
+        return leader
 
     def check(self, expected_exit, *args, seconds=120, **options):
         run = self.start(*args, **options)

@@ -1,16 +1,15 @@
 """A proxy in front of `slipstream lead` that makes it look like another release of Kafka, and changes its responses."""
 
-import contextlib
 import io
 import socket
 import struct
-import threading
 import traceback
 from collections.abc import Callable
 
 from tests.support.kafka_wire import array, data, int16
 from tests.support.messages import API_VERSIONS, FETCH, REQUESTS, RESPONSES, SASL_AUTHENTICATE, SASL_HANDSHAKE, VERSIONS_MAX, Codec, Message
 from tests.support.ports import free_port_range
+from tests.support.tcp_proxy import TcpProxy, shut_down
 
 UNSUPPORTED_VERSION = 35
 # The highest version of each request that a release has. The position is the API key.
@@ -64,56 +63,29 @@ class Call:
 Rules = dict[int, Callable[[Call], Message]]  # by API key
 
 
-class Proxy:
-    """Requests without a rule pass unchanged. Other threads may assign `release` and `rules` at any time."""
+class Proxy(TcpProxy):
+    """Requests without a rule pass unchanged and at once. Other threads may assign `release` and `rules` at any time."""
 
     def __init__(self) -> None:
-        self.port = free_port_range(1)
-        self.address = f"127.0.0.1:{self.port}"
         self.release: str | None = None  # of RELEASES; None: one with topic ids
         self.lacks: set[int] = set()  # API keys that new connections are not offered
         self.rules: Rules = {}
         self.mistakes: list[str] = []  # exceptions of rules
-        self._broker_port: int | None = None
-        self._clients: set[socket.socket] = set()
-        self._lock = threading.Lock()
-        self._listener = socket.create_server(("127.0.0.1", self.port), backlog=128)
-        threading.Thread(target=self._accept, daemon=True).start()
+        super().__init__(free_port_range(1))
 
-    def connect_to(self, broker_port: int | None) -> None:
-        """Closes all connections. New ones lead to this port; None: they are closed too."""
-        with self._lock:
-            self._broker_port = broker_port
-            for client in self._clients:
-                with contextlib.suppress(OSError):
-                    client.shutdown(socket.SHUT_RDWR)
-
-    def close(self) -> None:
-        self.connect_to(None)
-        self._listener.shutdown(socket.SHUT_RDWR)
-
-    def _accept(self) -> None:
-        with self._listener, contextlib.suppress(OSError):
-            while True:
-                threading.Thread(target=self._serve, args=(self._listener.accept()[0],), daemon=True).start()
-
-    def _serve(self, client: socket.socket) -> None:
-        with self._lock:
-            self._clients.add(client)
-            port = self._broker_port
+    def _serve(self, pair: tuple[socket.socket, socket.socket], _delay: float) -> None:
+        client, broker = pair
         try:
-            if port:
-                with socket.create_connection(("127.0.0.1", port)) as broker:
-                    while True:
-                        client.sendall(data(self._respond(read_frame(client), broker)))
+            while True:
+                client.sendall(data(self._respond(read_frame(client), broker)))
         except OSError:
             pass  # one side has closed the connection
         except Exception:
             self.mistakes.append(traceback.format_exc())
-        finally:
-            with self._lock:
-                self._clients.remove(client)
-                client.close()
+
+    def _end(self, pair: tuple[socket.socket, socket.socket]) -> None:
+        """Ends only the client's side, so a request that a rule holds can still reach the broker."""
+        shut_down(pair[0])
 
     def _respond(self, frame: bytes, broker: socket.socket) -> bytes:
         api, version, number = struct.unpack_from(">hh4s", frame)

@@ -1,30 +1,27 @@
 """A source and a target for each test: embedded leaders, each behind a proxy that can play a hosted cluster."""
 
 
-from tests.support.client import Client
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 from tests.support.proxy import Proxy
 
 
 class TwoLeadersTestCase(ProgramTestCase):
+    leaders_per_test = True
     source_flags = ()
     proxy_type = Proxy
 
     def setUp(self):
-        self.source, self.target = self.lead("source", *self.source_flags), self.lead("target")
+        self.source, self.target = self.new_cluster("source", *self.source_flags), self.new_cluster("target")
         self.source.create("orders")
 
-    def lead(self, name, *flags):
-        """Returns a client that bypasses the proxy. It also has `proxy`, `run` and `log_dir`."""
-        proxy, log_dir = self.proxy_type(), self.work / self._testMethodName / name
+    def new_cluster(self, name, *flags):
+        """Starts a leader behind a proxy. Returns a client that bypasses the proxy. It also has `proxy`, `run` and `log_dir`."""
+        proxy = self.proxy_type()
         self.addCleanup(proxy.close)
         self.addCleanup(lambda: self.assertEqual(proxy.mistakes, []))
-        run = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0", "--advertise", proxy.address, *flags)
-        self.addCleanup(run.kill)
-        port = int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1])
-        proxy.connect_to(port)
-        client = Client(f"127.0.0.1:{port}")
-        client.proxy, client.run, client.log_dir = proxy, run, log_dir
+        run = self.lead(name, *flags, proxy=proxy)
+        client = run.client
+        client.proxy, client.run, client.log_dir = proxy, run, run.log_dir
         return client
 
     def lead_with_log(self, cluster, batches):
@@ -32,7 +29,7 @@ class TwoLeadersTestCase(ProgramTestCase):
         cluster.run.terminate()
         (cluster.log_dir / ".kafka_cleanshutdown").unlink()
         (cluster.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(batches))
-        return self.lead(cluster.log_dir.name)
+        return self.new_cluster(cluster.log_dir.name)
 
     def mirror_args(self, *extra):
         return ["mirror", "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", ".*", *extra]

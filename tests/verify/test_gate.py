@@ -58,7 +58,7 @@ class GateTestCase(TwoLeadersTestCase):
         """The side crashes, keeps `size` bytes of orders-0, and gets five other records."""
         getattr(self, name).run.kill()
         os.truncate(self.segment(name), size)
-        setattr(self, name, self.lead(name))
+        setattr(self, name, self.new_cluster(name))
         getattr(self, name).put("orders", 0, [("key", "other")] * 5)
 
     def segment(self, name):
@@ -106,7 +106,7 @@ class ClustersGateTest(GateTestCase):
         self.target.put("quiet", 0, [("key", "theirs")])
         self.assertEqual(self.gate("--topic", "quiet", "--records"), {"partition:quiet-0": "no-note"})
         self.check(EXIT_DONE, "follow", "-b", self.source.address, "--topic", "orders", "--log-dir", self.home / "files", "--until", "caught-up")
-        third = self.lead("third")
+        third = self.new_cluster("third")
         third.create("orders")
         self.check(EXIT_DONE, "produce", "-b", third.address, "--from-log-dir", self.home / "files")
         self.assertEqual(self.findings(url(self.source), url(third), "--topic", "orders"), {"partition:orders-0": "no-note"})
@@ -328,7 +328,7 @@ class StoredGateTest(GateTestCase):
 
     def test_a_cluster_with_the_same_batches_needs_no_notes(self):
         shutil.copytree(self.follow(), self.home / "served")
-        served = self.lead("served")
+        served = self.new_cluster("served")
         served.commit("billing", "orders", 0, 4)
         self.assertEqual(self.findings(url(self.source), url(served)), {})
         served.delete_records("orders", 0, 5)
@@ -341,7 +341,7 @@ class StoredGateTest(GateTestCase):
 
     def test_clients_may_use_a_promoted_copy_but_not_its_source(self):
         shutil.copytree(self.follow(), self.home / "promoted")
-        promoted = self.lead("promoted")
+        promoted = self.new_cluster("promoted")
         promoted.produce("orders", 0, range(10, 15))
         promoted.commit("billing", "orders", 0, 12)
         self.assertEqual(self.findings(url(self.source), url(promoted)), {"partition:orders-0": "foreign-records", "group:billing": "group-ahead"})
@@ -387,7 +387,7 @@ class StoredGateTest(GateTestCase):
     def test_a_promoted_topic_excuses_no_leftover_in_another(self):
         self.source.produce("quiet", 0, range(5))
         shutil.copytree(self.follow(), self.home / "promoted")
-        promoted = self.lead("promoted")
+        promoted = self.new_cluster("promoted")
         promoted.commit("billing", "orders", 0, 8)
         promoted.commit("slipstream-mirror-settings", "orders", 0, 0, "own retention.ms=-1\n")  # as a link leaves it
         self.assertEqual(self.findings(url(self.source), url(promoted)), {})

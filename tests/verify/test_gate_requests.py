@@ -3,23 +3,17 @@
 import collections
 import contextlib
 
-from tests.support.client import Client
 from tests.support.counting_proxy import CountingProxy
 from tests.support.messages import FETCH
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 
 class AuditRequestsTest(ProgramTestCase):
-    def lead(self, name):
-        proxy = self.enterContext(contextlib.closing(CountingProxy()))
-        address = f"127.0.0.1:{proxy.port}"
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", "--advertise", address)
-        proxy.server_port = int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1])
-        return proxy, address
-
     def test_the_gate_asks_as_often_for_many_as_for_one(self):
-        (source_proxy, source), (target_proxy, target) = self.lead("source"), self.lead("target")
-        client, counts = Client(f"127.0.0.1:{source_proxy.server_port}"), []
+        source_proxy, target_proxy = (self.enterContext(contextlib.closing(CountingProxy())) for _ in range(2))
+        client = self.lead("source", proxy=source_proxy).client
+        self.lead("target", proxy=target_proxy)
+        source, target, counts = source_proxy.address, target_proxy.address, []
         for numbers, partitions in ((range(1), 1), (range(1, 20), 3)):
             for number in numbers:
                 client.create(f"t{number}", partitions)

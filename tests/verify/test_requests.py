@@ -9,7 +9,6 @@ import time
 from tests.situations.clusters import Workspace
 from tests.support.letter_logs import batch, log
 from tests.support.messages import FETCH, LIST_OFFSETS
-from tests.support.ports import free_port_range
 from tests.support.program_runs import ProgramTestCase
 
 DIFFERENT = 4
@@ -30,12 +29,10 @@ class VerifyRequestsTest(ProgramTestCase):
 
     def serve(self, logs, rule):
         """Returns a cluster with these partitions as a side of `verify`. `rule` gets its fetches and offset look-ups."""
-        proxy, port = self.workspace.start_proxy(), free_port_range(1)
+        proxy = self.workspace.start_proxy()
         log_dir = write_partitions(self.workspace.new_path("cluster"), logs)
-        broker = self.workspace.start("lead", "--log-dir", log_dir, "--listen", f"127.0.0.1:{port}", "--advertise", proxy.address)
-        self.workspace.wait_for(broker, lambda: "listening" in broker.output, "a listener", step=0.05)
+        self.workspace.start_lead(log_dir, proxy=proxy)
         proxy.rules = dict.fromkeys((FETCH, LIST_OFFSETS), rule)
-        proxy.connect_to(port)
         return f"kafka://{proxy.address}/orders"
 
     def verify(self, code, *arguments):

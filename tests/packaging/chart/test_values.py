@@ -100,12 +100,11 @@ class ValuesTest(ProgramTestCase):
         shown = self.check(EXIT_DONE, "config", *self.command_of(self.render(values), "Deployment")).stdout
         return dict(re.findall(r"(?m)^(\S+) = (.*?)  \((?!default)", shown))
 
-    def lead(self, *more):
-        address = f"127.0.0.1:{free_port_range(1)}"
-        run = self.start("lead", "--log-dir", tempfile.mkdtemp(dir=self.work), "--listen", address, *more)
-        self.addCleanup(run.kill)
-        run.wait_for_output("listening")
-        return {"bootstrapServers": address}
+    def new_cluster(self, *flags):
+        """Starts a leader, and returns the chart's values for it."""
+        leader = self.lead(tempfile.mkdtemp(dir=self.work), *flags)
+        self.addCleanup(leader.kill)
+        return {"bootstrapServers": leader.address}
 
     def parent(self, *aliases, installed=None):
         """`installed` has the metadata of ConfigMaps by their names, and takes the place of the chart's lookup."""
@@ -146,7 +145,8 @@ class ValuesTest(ProgramTestCase):
             self.assert_refused(FLAGS | values, pattern)
 
     def test_a_dry_run_copies_nothing(self):
-        clusters = {"source": self.lead("--generate=orders:1:10kB"), "target": self.lead(), "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
+        clusters = {"source": self.new_cluster("--generate=orders:1:10kB"), "target": self.new_cluster(),
+                    "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
         for settings, is_copied in ({"dry.run": True}, False), ({"until": "caught-up"}, True):
             self.check(EXIT_DONE, *self.command_of(self.render(FLAGS | clusters | {"settings": settings}), "Deployment"))
             listed = self.check(EXIT_DONE, "doctor", "--list", "--bootstrap-server", clusters["target"]["bootstrapServers"]).stdout
@@ -166,8 +166,8 @@ class ValuesTest(ProgramTestCase):
         self.assertEqual(len(flag_values(self.render(values), "Deployment", "group-id")), 1)
 
     def test_with_flags_a_setting_excludes_several_topics(self):
-        clusters = {"source": self.lead(*(f"--generate={each}:1:10kB" for each in ("orders", "payments", "secret"))), "target": self.lead(),
-                    "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
+        clusters = {"source": self.new_cluster(*(f"--generate={each}:1:10kB" for each in ("orders", "payments", "secret"))),
+                    "target": self.new_cluster(), "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
         values = {"topics": [".*"], "excludeTopics": ["payments"], "settings": {"topics.exclude": "payments,secret", "dry.run": True}}
         listed = self.check(EXIT_DONE, *self.command_of(self.render(FLAGS | clusters | values), "Deployment")).stdout
         self.assertEqual(re.findall(r"(?m)^(\S+) \(1 partition", listed), ["orders"], listed)
@@ -201,8 +201,8 @@ class ValuesTest(ProgramTestCase):
             return self.check(EXIT_DONE, "consume", "-b", cluster, "-t", "orders", "--from-beginning", "--timeout-ms=1000").stdout.splitlines()
 
         compacts = ["cleanup.policy=compact", "num.partitions=2", "log.cleaner.backoff.ms=100", "min.cleanable.dirty.ratio=0.01", "segment.ms=1"]
-        clusters = {"source": self.lead("--auto-create", *(f"--property={each}" for each in compacts)),
-                    "target": self.lead("--property=log.cleaner.enable=false")}
+        clusters = {"source": self.new_cluster("--auto-create", *(f"--property={each}" for each in compacts)),
+                    "target": self.new_cluster("--property=log.cleaner.enable=false")}
         source, target = (each["bootstrapServers"] for each in clusters.values())
         keys = random.Random(1).choices(range(3000), k=4000)
         for part in keys, range(3000, 3020):  # the second part closes the segments of the first
@@ -320,7 +320,8 @@ class ValuesTest(ProgramTestCase):
 
     def test_the_check_reads_what_the_backup_has_written(self):
         (self.work / "key").write_text("the key of the encrypted backup\n")
-        objects = self.render(BACKUP | {"source": self.lead("--generate=orders:1:10kB"), "http": {"host": "127.0.0.1", "port": free_port_range(1)},
+        objects = self.render(BACKUP | {"source": self.new_cluster("--generate=orders:1:10kB"),
+                                        "http": {"host": "127.0.0.1", "port": free_port_range(1)},
                                         "store": {"location": "/data/unused"}, "volume": {"existingClaim": "c"}, "logFormat": "json",
                                         "restore": {"at": "2001-01-01T00:00Z"},
                                         "extraArgs": ["--until=caught-up", f"--to={self.work}/store", "--key-file", str(self.work / "key")]})
@@ -329,7 +330,7 @@ class ValuesTest(ProgramTestCase):
         self.check(EXIT_DIVERGENCE, *(each.replace("--max-age=2h", "--max-age=1ms") for each in self.command_of(objects, "CronJob")))
 
     def test_the_check_fails_if_a_named_topic_is_missing(self):
-        source = self.lead(*(f"--generate={each}:1:10kB" for each in ("orders", "other", "__own")))
+        source = self.new_cluster(*(f"--generate={each}:1:10kB" for each in ("orders", "other", "__own")))
         names = ["orders", "payments", "oth.*", "__own", "later.*"]
         values = BACKUP | {"source": source, "http": {"host": "127.0.0.1", "port": free_port_range(1)}, "volume": {"existingClaim": "c"},
                            "topics": names, "extraArgs": ["--until=caught-up", f"--to={self.work}/named"]}

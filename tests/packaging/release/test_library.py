@@ -46,9 +46,8 @@ class LibraryTest(ProgramTestCase):
         cls.tls = put(cls.shared, "tls.properties", b"security.protocol=SSL\n")
         cls.trusting = put(cls.work, "trusting.properties", f"security.protocol=SSL\nssl.truststore.location={cls.certificates}/ca.pem\n".encode())
         server = f"ssl.keystore.location={cls.certificates}/server.p12\nssl.keystore.password=canary-key-password\n"
-        lead = cls.start("lead", "--log-dir", cls.work / "led", "--listen", "SSL://127.0.0.1:0", "--auto-create",
-                         "--config", put(cls.work, "lead.properties", server.encode()))
-        cls.address = lead.wait_for_output(r"listening on \D*([\d.]+:\d+)")[1]
+        lead = cls.lead("led", "--auto-create", "--config", put(cls.work, "lead.properties", server.encode()), listen="SSL://127.0.0.1:0")
+        cls.address = lead.address
         for codec in CODECS:
             run = cls.start("produce", "--bootstrap-server", cls.address, "--config", cls.trusting, "--topic", f"orders-{codec}",
                             "--compression-codec", codec, prefix=("sh", "-c", f'seq -f "order %g" {RECORDS} | "$@"', "sh"))

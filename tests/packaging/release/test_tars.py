@@ -38,9 +38,9 @@ class TarsTest(LoginTestCase):
         """Returns its address."""
         config = self.new_dir() / "lead.properties"
         config.write_text(f"ssl.keystore.location={keystore or self.certificates / 'server.p12'}\nssl.keystore.password={password}\n")
-        lead = self.start("lead", "--log-dir", self.new_dir(), "--listen", "SSL://127.0.0.1:0", "--config", config, **root.options())
+        lead = self.lead(self.new_dir(), "--config", config, listen="SSL://127.0.0.1:0", **root.options())
         self.addCleanup(lead.kill)
-        return lead.wait_for_output(r"listening on \D*([\d.]+:\d+)")[1]
+        return lead.address
 
     def test_follow_copies_and_verify_agrees(self):
         for root in self.roots:
