@@ -27,6 +27,7 @@ from bench.compare.comparison import build_program, note, process_cpu, run_measu
 from bench.compare.copies import running
 from bench.compare.figures import Figures
 from bench.compare.json_batches import json_batches
+from tests.support.api_keys import FETCH, LIST_GROUPS
 from tests.support.counting_proxy import CountingProxy, NotedRequest, round_trips_in_sequence
 from tests.support.delay_line import DelayLine, delay_line, far_address, what_is_missing
 from tests.support.ports import free_port_range
@@ -34,7 +35,6 @@ from tests.support.program_runs import program, wait_until
 
 CASES = ("mirror", "gate", "offsets")
 HOST = 2
-FETCH, LIST_GROUPS = 1, 16
 PARTITIONS, BATCH_BYTES, BUFFER_BYTES = 10, 1000, 102_400
 ITEMS_OF_TOPIC = PARTITIONS + 3  # with the topic itself, its settings and its group
 AUDIT_PAUSE_SECONDS = 60  # as in audit/audit_watch.cc

@@ -13,13 +13,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from tests.kafka.kafka_cluster import KafkaCluster
-from tests.support.kafka_wire import CREATE_TOPICS, OFFSET_COMMIT, PRODUCE, WireClient, array, data, int8, int16, int32, int64, request, string
+from tests.support.api_keys import CREATE_TOPICS, DELETE_TOPICS, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE
+from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.ports import free_port_range
 from tests.support.program_runs import Lead, wait_until
 
 KAFKA_VERSION = "4.4.0"
 LOCAL = "127.0.0.1"
-LIST_OFFSETS, DELETE_TOPICS = 2, 20
 TIMEOUT_MS = 60_000
 RECORD_COUNT_AT = 57
 PRODUCE_VERSION = 7  # the first that allows zstd

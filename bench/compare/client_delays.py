@@ -7,7 +7,8 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 
-from tests.support.kafka_wire import METADATA, WireClient, array, request, string
+from tests.support.api_keys import METADATA
+from tests.support.kafka_wire import WireClient, array, request, string
 from tests.support.program_runs import ROOT
 
 PAUSE_SECONDS = 0.002  # between two requests

@@ -18,10 +18,10 @@ from dataclasses import dataclass
 from bench.compare.comparison import build_program, keep, memory_mib, process_cpu, report, run_measured
 from bench.compare.follow import peak_rss_mib
 from bench.compare.followed import Followed
+from tests.support.api_keys import OFFSET_COMMIT
 from tests.support.program_runs import Lead, Slipstream, program, wait_until
 
 HEAD = ["what grows", "command", "CPU-s, small", "CPU-s, large", "factor", "MiB, small", "MiB, large"]
-OFFSET_COMMIT = 8
 Costs = dict[str, tuple[float, int]]  # CPU-seconds and MiB, by command
 
 

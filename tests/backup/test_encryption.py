@@ -15,11 +15,11 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from tests.support import sealed_backup
-from tests.support.client import values_in
 from tests.support.kafka_wire import crc32c
 from tests.support.leader_backups import RestoreTestCase, numbered
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, program, wait_until
+from tests.support.record_batches import values_in
 
 KEY, TOPIC, GROUP = "canary-key-of-the-backup", "canary-orders", "canary-billing"
 

@@ -10,11 +10,8 @@ import urllib.request
 
 from tests.sabotage.sites import ObjectRequest, ObjectStore
 from tests.support.client import Client
-from tests.support.kafka_wire import array, int32, string
 from tests.support.leader_backups import DAMAGES, RestoreTestCase, numbered
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
-
-DELETE_TOPICS = 20
 
 
 def make_incomplete(paths, partition):
@@ -48,7 +45,7 @@ class ScrubTest(RestoreTestCase):
         return self.check(EXIT_DONE, "consume", self.location, "--topic", "orders", *flags)
 
     def create_again(self, partitions=1):
-        self.call(DELETE_TOPICS, 1, array([string("orders")]) + int32(5000))
+        self.leader.client.delete("orders")
         Client(self.address).create("orders", partitions)
 
     def back_up_expired_records(self):

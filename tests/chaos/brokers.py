@@ -12,12 +12,14 @@ from tests.kafka.kafka_cluster import PROXY_HOST, SHORT_LIVED_JVM, KafkaCluster
 from tests.kafka.ledger import Ledger
 from tests.sabotage import reader
 from tests.sabotage.sites import BROKER_SETTINGS
-from tests.sabotage.wire_client import Client, Refused, errors_in
 from tests.situations.clusters import Workspace
 from tests.support import messages
+from tests.support.api_keys import METADATA
+from tests.support.exchange import errors_in
 from tests.support.kafka_wire import WireClient, int8, int32, request
-from tests.support.messages import METADATA, TEXT, Codec, Message
+from tests.support.messages import TEXT, Codec, Message
 from tests.support.ports import free_port_range
+from tests.support.retrying_client import Refused, RetryingClient
 from tests.support.tcp_proxy import TcpProxy
 
 BROKERS, ADDED_BROKER, LINK_BROKER = (1, 2, 3), 4, 100
@@ -33,7 +35,7 @@ REASSIGNMENT: messages.Layout = [("timeout_ms", "i"), ("topics", [("name", TEXT)
 messages.FLEXIBLE_FROM[REASSIGN] = 0
 
 
-class DirectClient(Client):
+class DirectClient(RetryingClient):
     """Goes around the proxies, so faults of the network hit only the program and the brokers."""
 
     def __init__(self, address: str) -> None:

@@ -12,7 +12,7 @@ from tests.chaos.brokers import LINK_BROKER, REPLICAS, Cluster
 from tests.chaos.writers import Writer, kind_of
 from tests.sabotage import reader
 from tests.sabotage.reader import Contents, Record, Topic
-from tests.sabotage.wire_client import LATEST
+from tests.support.client import LATEST
 from tests.support.messages import Message
 
 LOSES_RECORDS = ("users", "aging", "fleeting")  # kinds of topics. All others keep each record

@@ -13,8 +13,8 @@ from tests.chaos.steps import Operator
 from tests.chaos.watch import Watch
 from tests.chaos.writers import Applications, kind_of
 from tests.sabotage.reader import Contents, last_values
-from tests.sabotage.wire_client import LATEST
 from tests.situations.clusters import Workspace
+from tests.support.client import LATEST
 from tests.support.program_runs import Slipstream
 
 NO_EXCUSE = re.compile(r"(?!)")

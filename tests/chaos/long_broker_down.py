@@ -18,11 +18,13 @@ from tests.kafka.kafka_cluster import KafkaCluster, kafka_script
 from tests.kafka.ledger import Ledger
 from tests.sabotage import reader
 from tests.sabotage.reader import OFFSETS_TOPIC, Contents, Topic
-from tests.sabotage.wire_client import INIT_PRODUCER, Client, encode_batch
 from tests.situations.clusters import PATIENCE_SECONDS
+from tests.support.api_keys import INIT_PRODUCER_ID
 from tests.support.kafka_wire import int16, int32
 from tests.support.messages import Message
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream
+from tests.support.record_batches import encode_batch
+from tests.support.retrying_client import RetryingClient
 
 BROKERS = (2, 3, 4)  # 1 is the controller
 PARTITIONS = 3  # so each broker is the first replica of one
@@ -34,14 +36,14 @@ SETTINGS_GROUP = "slipstream-mirror-settings"
 PRODUCER_IDS = itertools.count(100_000, 100_000)  # of the source. Each is above all that the target has given out
 
 
-def read(client: Client, topic: str) -> Contents:
-    return Contents({topic: Topic({index: reader.read_partition(client, topic, index) for index in range(PARTITIONS)}, client.settings(topic))})
+def read(client: RetryingClient, topic: str) -> Contents:
+    return Contents({topic: Topic({index: reader.read_partition(client, topic, index) for index in range(PARTITIONS)}, client.all_settings(topic))})
 
 
 class Target:
     def __init__(self, directory: pathlib.Path) -> None:
         self.kafka = KafkaCluster(directory, 1, CONTROLLER_SETTINGS, JAVA_OPTIONS)
-        self.client, self.ledger = Client(self.kafka.address(BROKERS[0])), Ledger(self.kafka.address(BROKERS[0]))
+        self.client, self.ledger = RetryingClient(self.kafka.address(BROKERS[0])), Ledger(self.kafka.address(BROKERS[0]))
 
     def start(self) -> None:
         self.kafka.start()
@@ -65,8 +67,8 @@ class Target:
         return any(one["leader"] == one["replicas"][0] and len(one["isr"]) == REPLICAS for one in self.describe(OFFSETS_TOPIC))
 
     def has_stored_settings(self, topic: str) -> bool:
-        with contextlib.closing(Client(self.describe(OFFSETS_TOPIC)[0]["address"])) as coordinator:
-            return (topic, 0) in coordinator.committed(SETTINGS_GROUP)
+        with contextlib.closing(RetryingClient(self.describe(OFFSETS_TOPIC)[0]["address"])) as coordinator:
+            return (topic, 0) in coordinator.group_offsets(SETTINGS_GROUP)
 
 
 class Case:
@@ -75,7 +77,7 @@ class Case:
     def __init__(self, test: "BrokerDownTest", topic: str, absent: int, has_producer_id: bool) -> None:
         self._test, self._watch, self._target, self._topic, self._absent = test, test.watch, test.target, topic, absent
         self.lead = test.lead(f"{topic}-source", seconds=PATIENCE_SECONDS)
-        self._source = Client(self.lead.address)
+        self._source = RetryingClient(self.lead.address)
         self._source.create_topic(topic, PARTITIONS, {"min.insync.replicas": 2})
         self._producer_id = next(PRODUCER_IDS) if has_producer_id else -1
         self._sequence = 0
@@ -90,7 +92,7 @@ class Case:
         rows = [(b"key", b"%09d" % number) for number in range(self._sequence, self._sequence + 100)]
         producer = (self._producer_id, 0, self._sequence) if self._producer_id >= 0 else None
         for index in range(PARTITIONS):
-            self._source.produce(self._topic, index, encode_batch(rows, producer=producer, is_transactional=False))
+            self._source.put_batch(self._topic, index, encode_batch(rows, producer=producer, is_transactional=False))
         self._sequence += len(rows)
         self._copied = read(self._source, self._topic)
         self._watch.until_clean("records", "the copy", lambda: judge.of_records(self._copied, self._read_target(), same_offsets=True), 1)
@@ -136,11 +138,11 @@ class Case:
                     yield f"{name}-{index} lacks the confirmed records {lost}"
 
         watch, client = self._watch, self._target.client
-        watch.until("settings", "min.insync.replicas is 2", lambda: client.settings(self._topic)["min.insync.replicas"] == "2", 1)
-        producer = client.call(INIT_PRODUCER, int16(-1) + int32(-1), seconds=PATIENCE_SECONDS)
+        watch.until("settings", "min.insync.replicas is 2", lambda: client.all_settings(self._topic)["min.insync.replicas"] == "2", 1)
+        producer = client.call(INIT_PRODUCER_ID, int16(-1) + int32(-1), seconds=PATIENCE_SECONDS)
         self._test.assertGreater(producer["producer"], self._producer_id)
         batch = encode_batch([(b"key", b"idempotent")], 0, producer=(producer["producer"], producer["epoch"], 0), is_transactional=False)
-        offsets = [client.produce(self._topic, index, batch, seconds=PATIENCE_SECONDS) for index in range(PARTITIONS)]
+        offsets = [client.put_batch(self._topic, index, batch, seconds=PATIENCE_SECONDS) for index in range(PARTITIONS)]
         watch.until_clean("records", "the promoted topic", of_records, 1)
 
     def end_link(self) -> None:
@@ -184,13 +186,13 @@ class BrokerDownTest(ProgramTestCase):
         """The link keeps copying, and `promote` succeeds once the broker is back."""
         absent, topic = BROKERS[0], "refused"
         case = Case(self, topic, absent, has_producer_id=True)
-        settings = self.target.client.settings(topic)
+        settings = self.target.client.all_settings(topic)
         self.target.kill(absent)
         refusal = case.start_promote()
         self.assertEqual(refusal.wait(PATIENCE_SECONDS), EXIT_RUNTIME, str(refusal))
         self.assertIn(f"broker {absent} of the target is down", refusal.stderr)
         self.assertEqual(list(judge.of_replicas(self.target, [topic], is_linked=True)), [])
-        self.assertEqual(self.target.client.settings(topic), settings)
+        self.assertEqual(self.target.client.all_settings(topic), settings)
         self.assertFalse(self.target.ledger.write(topic))
         case.copy_more()
         case.bring_back(is_linked=True)

@@ -7,7 +7,7 @@ import traceback
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 
-from tests.sabotage.wire_client import Refused
+from tests.support.retrying_client import Refused
 
 # A cluster cannot do it now, or a file went away while it was read. The helpers of other tests end their waits with AssertionError.
 PASSING = (Refused, OSError, struct.error, AssertionError)

@@ -12,8 +12,10 @@ from collections.abc import Iterable, Iterator
 from tests.chaos.brokers import BROKERS, Cluster, DirectClient
 from tests.chaos.watch import PASSING, Watch
 from tests.sabotage.reader import Record
-from tests.sabotage.wire_client import GZIP, LATEST, Transaction, encode_batch
 from tests.sabotage.workload import DAY_MS, HOUR_MS
+from tests.support.client import LATEST
+from tests.support.record_batches import GZIP, encode_batch
+from tests.support.retrying_client import Transaction
 
 AGING_DAYS = 9  # the age of the oldest record
 USUAL = {"cleanup.policy": "delete", "retention.ms": 30 * DAY_MS, "max.message.bytes": 1_000_000, "segment.ms": HOUR_MS, "min.insync.replicas": 2}
@@ -72,7 +74,7 @@ class Writer:
         batch = encode_batch(rows, age_seconds, codec=self._chance.choice((0, GZIP)))
         if self.kind == "rows":
             batch = self._batches_of_rows.setdefault(client.address, batch)
-        self._confirm(index, rows, client.produce(self.topic, index, batch, seconds=0))
+        self._confirm(index, rows, client.put_batch(self.topic, index, batch, seconds=0))
 
     @contextlib.contextmanager
     def transaction(self, client: DirectClient, producer: str, commits: bool = True) -> Iterator[None]:
@@ -102,7 +104,7 @@ class Writer:
 
     def commit(self, client: DirectClient, index: int) -> None:
         """The group lags by any amount, also in the middle of batches and transactions, and never goes back."""
-        first = client.committed(self._group).get((self.topic, index), 0)
+        first = client.group_offsets(self._group).get((self.topic, index), 0)
         last = client.offset(self.topic, index, LATEST, is_committed=True)
         client.commit(self._group, self.topic, index, self._chance.randint(first, max(first, last)))
 

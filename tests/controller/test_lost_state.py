@@ -5,13 +5,15 @@ import signal
 from pathlib import Path
 
 from tests.released.program import ProgramTest
-from tests.support.client import Client, KafkaError, Reader, numbered, only_partition, record_batch
-from tests.support.kafka_wire import PRODUCE, WireClient, array, data, int8, int16, int32, request, string
+from tests.support.api_keys import CREATE_TOPICS, DELETE_TOPICS, ELECT_LEADERS, PRODUCE
+from tests.support.client import Client, KafkaError, numbered
+from tests.support.exchange import errors_in, exchange, one_partition
+from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, request, string
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import wait_until
+from tests.support.record_batches import record_batch
 
-CREATE_TOPICS, DELETE_TOPICS, ELECT_LEADERS = 19, 20, 43
 RECORDS = range(100)
 
 
@@ -136,11 +138,11 @@ class LostStateTest(ProgramTest):
             self.wait_for(lambda state: state.leader == 2)
             self.create("later", [2])  # so that the old process has stood still for clearly more than its session
             old.process.send_signal(signal.SIGCONT)
-            produce = request(PRODUCE, 3, int16(-1) + int16(-1) + int32(5000) + only_partition("t", 0, data(record_batch([("k", "v")]))))
-            self.assertRaises(KafkaError, Reader(connection.call(produce)).check_only_partition)
+            produce = int16(-1) + int16(-1) + int32(5000) + one_partition("t", 0, data(record_batch([("k", "v")])))
+            self.assertTrue(errors_in(exchange(connection, PRODUCE, produce)))
             old.wait_for_output("a newer process has taken this broker's id")
             old.wait_for_output("leads and follows nothing")
-            self.assertRaises(KafkaError, Reader(connection.call(produce)).check_only_partition)
+            self.assertTrue(errors_in(exchange(connection, PRODUCE, produce)))
 
     def restart_controller_from(self, name):
         self.brokers[1].kill()

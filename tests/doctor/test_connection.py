@@ -6,13 +6,14 @@ import struct
 import subprocess
 import threading
 
+from tests.support.api_keys import API_VERSIONS, FETCH, LIST_OFFSETS, METADATA
 from tests.support.log_files import BATCH_HEADER, batches
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase
 
 MAX_TIMESTAMP_AT = 35  # in the header of a batch
 HOUR_MS = 3_600_000
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
-FETCH, LIST_OFFSETS, METADATA, API_VERSIONS, CONTROLLER_REGISTRATION = 1, 2, 3, 18, 70
+CONTROLLER_REGISTRATION = 70
 OLD_BROKER = ((FETCH, 0, 3), (LIST_OFFSETS, 0, 1), (METADATA, 0, 2), (API_VERSIONS, 0, 3))
 CONTROLLER = ((FETCH, 0, 17), (API_VERSIONS, 0, 4), (CONTROLLER_REGISTRATION, 0, 0))
 

@@ -3,9 +3,9 @@
 import json
 import re
 
-from tests.support.messages import LOG_DIRS, METADATA, OFFSET_FETCH
+from tests.support.api_keys import DESCRIBE_GROUPS, DESCRIBE_LOG_DIRS, HEARTBEAT, METADATA, OFFSET_FETCH
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
-from tests.support.refused_groups import DESCRIBE_GROUPS, GROUP_AUTHORIZATION_FAILED, HEARTBEAT, RefusedGroupsTestCase
+from tests.support.refused_groups import GROUP_AUTHORIZATION_FAILED, RefusedGroupsTestCase
 
 
 class DoctorGroupsTest(RefusedGroupsTestCase):
@@ -79,6 +79,6 @@ class DoctorGroupsTest(RefusedGroupsTestCase):
         self.assertEqual(lags, [("12", "app"), ("12", "app2"), ("-", "slipstream-mirror-origins")])
         self.assertEqual(run.complaints, [])
         self.assertIsNone(json.loads(self.check(EXIT_DONE, *command, "--format", "json").stdout.splitlines()[-1])["lag"])
-        self.source.proxy.refused = LOG_DIRS
+        self.source.proxy.refused = DESCRIBE_LOG_DIRS
         [line] = self.check(EXIT_DONE, *command).complaints
         self.assertRegex(line, "sizes are missing: .*DescribeLogDirs needs the permission DESCRIBE on the cluster")

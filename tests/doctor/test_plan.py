@@ -4,8 +4,8 @@ import collections
 
 from tests.hosted.moves import MoveTestCase
 from tests.hosted.stand_ins import DEFAULT, act_as_confluent_cloud, refuse_settings
+from tests.support.api_keys import CREATE_PARTITIONS, CREATE_TOPICS, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS, FETCH, LIST_GROUPS
 from tests.support.letter_logs import batch, old_message
-from tests.support.messages import ADD_PARTITIONS, CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, LOG_DIRS
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from tests.support.troubles import POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED, change_partitions
 
@@ -32,7 +32,7 @@ class PlanTest(MoveTestCase):
         self.assertIn("throttle", time["text"])
         self.assertEqual((self.target.topics(), self.target.groups(), self.source.groups()), ({}, [], []))
 
-        self.source.proxy.lacks = {LOG_DIRS}
+        self.source.proxy.lacks = {DESCRIBE_LOG_DIRS}
         estimate = self.assert_planned(self.plan("--start-at", "orders-1=end"), "size", "ok", "Estimated from samples for 3 partitions")
         self.assertAlmostEqual(estimate["bytes"] / size["bytes"], 1, delta=0.05)
         self.assertAlmostEqual(estimate["bytes_left"] / size["bytes"], 2 / 3, delta=0.05)
@@ -102,7 +102,7 @@ class PlanTest(MoveTestCase):
             response = call.forward()
             return response | {"topics": [topic | {"error": POLICY_VIOLATION * (topic["name"] == "fixed")} for topic in response["topics"]]}
 
-        self.target.proxy.rules = {ADD_PARTITIONS: refuse_one}
+        self.target.proxy.rules = {CREATE_PARTITIONS: refuse_one}
         plan = self.plan(expected=EXIT_RUNTIME)
         self.assert_planned(plan, "partitions", "warning", "more: the target has more partitions (1 at the source, 3 at the target)")
         self.assert_planned(plan, "partitions", "ok", "fewer: the mirror will add")
@@ -127,7 +127,7 @@ class PlanTest(MoveTestCase):
                         setting["source"] = DEFAULT
             return response
 
-        self.source.proxy.rules[DESCRIBE_SETTINGS] = as_default_of_brokers
+        self.source.proxy.rules[DESCRIBE_CONFIGS] = as_default_of_brokers
         self.target.create("unrelated")
         self.write(["a", "b" * 2_000_000, "c"], "max.request.size=5000000")
         run = self.check(EXIT_RUNTIME, *self.mirror_args("--dry-run"))

@@ -8,18 +8,17 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from tests.support.messages import (
-    CHANGE_SETTINGS,
+from tests.support.api_keys import (
+    ALTER_CONFIGS,
     CREATE_TOPICS,
-    DESCRIBE_SETTINGS,
-    EPOCH_END,
-    LOG_DIRS,
+    DESCRIBE_CONFIGS,
+    DESCRIBE_LOG_DIRS,
+    INCREMENTAL_ALTER_CONFIGS,
     OFFSET_FETCH,
+    OFFSET_FOR_LEADER_EPOCH,
     PRODUCE,
-    REPLACE_SETTINGS,
-    Message,
-    partitions_of,
 )
+from tests.support.messages import Message, partitions_of
 from tests.support.proxy import Call, Proxy, Rules
 from tests.support.troubles import POLICY_VIOLATION, check_logins, rebuild_batches, refuse_writes
 
@@ -29,7 +28,7 @@ NO_CODEC, GZIP = 0, 1
 ATTRIBUTES_AT = 22  # the low byte, in a batch
 DEFAULT = 5  # where a setting's value comes from
 HUB_REQUEST_BYTES_MAX = 1_046_528
-WRITES_SETTINGS = (CREATE_TOPICS, CHANGE_SETTINGS, REPLACE_SETTINGS)
+WRITES_SETTINGS = (CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS, ALTER_CONFIGS)
 
 Objection = Callable[[str, Message], str | None]  # gets a topic's name and one setting, and returns why it is refused
 
@@ -55,7 +54,7 @@ def fix_cleanup_policy(policy_of: Callable[[str], str]) -> Rules:
     def objection(topic: str, setting: Message) -> str | None:
         return "cleanup.policy cannot be changed" if setting["name"] == "cleanup.policy" and setting["value"] != policy_of(topic) else None
 
-    return refuse_settings(objection, INVALID_CONFIG, (CHANGE_SETTINGS, REPLACE_SETTINGS))
+    return refuse_settings(objection, INVALID_CONFIG, (INCREMENTAL_ALTER_CONFIGS, ALTER_CONFIGS))
 
 
 class EventHubs:
@@ -65,7 +64,7 @@ class EventHubs:
         self.closed = self.throttled = 0
         self.codecs: set[int] = set()  # of the batches that it has taken
         self._is_premium, self._throttled_writes, self._numbers = is_premium, throttled_writes, itertools.count()
-        proxy.lacks = {CHANGE_SETTINGS, EPOCH_END, LOG_DIRS}
+        proxy.lacks = {INCREMENTAL_ALTER_CONFIGS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_LOG_DIRS}
         proxy.rules = {PRODUCE: self._write}
 
     def _write(self, call: Call) -> Message:
@@ -83,13 +82,13 @@ class EventHubs:
 
 
 def act_as_warpstream(proxy: Proxy, policy_of: Callable[[str], str]) -> None:
-    proxy.lacks = {CHANGE_SETTINGS, EPOCH_END, LOG_DIRS}
+    proxy.lacks = {INCREMENTAL_ALTER_CONFIGS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_LOG_DIRS}
     proxy.rules = fix_cleanup_policy(policy_of)
 
 
 def act_as_warpstream_source(proxy: Proxy) -> None:
     """Its records must be those of support/letter_logs.py."""
-    proxy.lacks = {CHANGE_SETTINGS, EPOCH_END, LOG_DIRS}
+    proxy.lacks = {INCREMENTAL_ALTER_CONFIGS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_LOG_DIRS}
     proxy.rules = rebuild_batches()
 
 
@@ -98,7 +97,7 @@ def act_as_msk_serverless(proxy: Proxy, policy_of: Callable[[str], str]) -> None
     creation = refuse_settings(lambda _, setting: None if setting["name"] in allowed else "not allowed", INVALID_CONFIG, (CREATE_TOPICS,))
     changes = refuse_settings(lambda topic, setting: "not allowed" if setting["name"] not in allowed or (
         setting["name"] == "cleanup.policy" and setting["value"] != policy_of(topic)) else None, INVALID_CONFIG)
-    proxy.lacks = {LOG_DIRS}
+    proxy.lacks = {DESCRIBE_LOG_DIRS}
     proxy.rules = changes | creation
 
 
@@ -137,7 +136,7 @@ def act_as_redpanda(proxy: Proxy) -> list[str]:
         changed.extend(setting["name"] for topic in call.request["topics"] for setting in topic["settings"])
         return call.forward()
 
-    proxy.rules = {DESCRIBE_SETTINGS: describe, CHANGE_SETTINGS: change}
+    proxy.rules = {DESCRIBE_CONFIGS: describe, INCREMENTAL_ALTER_CONFIGS: change}
     return changed
 
 
@@ -147,7 +146,7 @@ def act_as_confluent_cloud(proxy: Proxy) -> None:
         is_refused = name == "flush.ms" or (name == "segment.ms" and int(value) < 600_000) or (name == "max.message.bytes" and int(value) > 8 << 20)
         return f"{name} may not be {value} here" if is_refused else None
 
-    proxy.lacks = {LOG_DIRS}
+    proxy.lacks = {DESCRIBE_LOG_DIRS}
     proxy.rules = refuse_settings(objection)
 
 

@@ -2,7 +2,7 @@
 
 from tests.hosted.moves import MoveTestCase
 from tests.hosted.stand_ins import MutationQuota, act_as_kfake, act_as_tansu
-from tests.support.messages import ADD_PARTITIONS, OFFSET_FETCH
+from tests.support.api_keys import CREATE_PARTITIONS, OFFSET_FETCH
 from tests.support.program_runs import EXIT_DONE
 
 
@@ -83,7 +83,7 @@ class IgnoredValidationTest(MoveTestCase):
         self.assertIn("this check has created orders", self.check(EXIT_DONE, *self.mirror_args("--dry-run")).stderr)
 
     def test_a_mirror_gets_all_partitions(self):
-        for lacks in set(), {ADD_PARTITIONS}:
+        for lacks in set(), {CREATE_PARTITIONS}:
             with self.subTest(lacks=lacks):
                 self.target = self.new_cluster(f"tansu-{len(lacks)}")
                 self.target.proxy.lacks = lacks

@@ -16,7 +16,7 @@ from tests.hosted.stand_ins import (
     act_as_warpstream_source,
 )
 from tests.situations.clusters import produce
-from tests.support.messages import REPLACE_SETTINGS
+from tests.support.api_keys import ALTER_CONFIGS
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 
 NINETY_DAYS, CENTURY = "7776000000", "3153600000000"
@@ -77,7 +77,7 @@ class EventHubsTest(MoveTestCase):
         self.target.create("orders")
         for cluster in self.source, self.target:
             EventHubs(cluster.proxy)
-        self.target.proxy.lacks.add(REPLACE_SETTINGS)
+        self.target.proxy.lacks.add(ALTER_CONFIGS)
         plan = self.plan(expected=EXIT_RUNTIME)
         self.assert_planned(plan, "requests", "warning", "lacks OffsetForLeaderEpoch", "unclean election")
         self.assert_planned(plan, "requests", "warning", "lacks IncrementalAlterConfigs", "only when they create it")

@@ -3,56 +3,28 @@
 It sends each request once, to the broker that the test wants: Kafka's clients would retry, and hide who confirmed."""
 
 import contextlib
-import io
 import itertools
 import struct
 import time
 
-from tests.support.kafka_wire import (
-    CREATE_TOPICS,
-    METADATA,
-    PRODUCE,
-    WireClient,
-    array,
-    crc32c,
-    data,
-    int8,
-    int16,
-    int32,
-    int64,
-    request,
-    string,
-    varint,
-)
+from tests.support.api_keys import CREATE_TOPICS, ELECT_LEADERS, FETCH, METADATA, PRODUCE
+from tests.support.exchange import errors_in, exchange, one_partition
+from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.log_files import batches
+from tests.support.messages import partitions_of
 from tests.support.program_runs import wait_until
+from tests.support.record_batches import encode_batch
 
-FETCH, ELECT_LEADERS = 1, 43
 NO_RESPONSE = (OSError, struct.error)
 
 
-class Response(io.BytesIO):
-    def take(self, form):
-        values = struct.unpack(">" + form, self.read(struct.calcsize(">" + form)))
-        return values if len(values) > 1 else values[0]
-
-    def text(self):
-        return self.read(max(0, self.take("h"))).decode()
-
-    def numbers(self):
-        return [self.take("i") for _ in range(self.take("i"))]
-
-
 def call(address, api, version, body):
-    with WireClient(address, seconds=30) as client:
-        return Response(client.call(request(api, version, body)) or b"")
+    with WireClient(address, seconds=30) as connection:
+        return exchange(connection, api, body, version)
 
 
-def one_record(value):
-    now = int(time.time() * 1000)
-    record = bytes(3) + varint(-1) + varint(len(value)) + value + varint(0)
-    content = int16(0) + int32(0) + int64(now) + int64(now) + int64(-1) + int16(-1) + int32(-1) + int32(1) + varint(len(record)) + record
-    return int64(0) + int32(9 + len(content)) + int32(-1) + int8(2) + crc32c(content).to_bytes(4, "big") + content
+def one_record(value, producer=None):
+    return encode_batch([(None, value)], age_seconds=0, epoch=-1, producer=producer)
 
 
 class Ledger:
@@ -66,28 +38,16 @@ class Ledger:
         replicas = array([int32(number) + array([int32(broker) for broker in brokers]) for number, brokers in enumerate(assignment)])
         configs = array([string(name.replace("_", ".")) + string(str(value)) for name, value in settings.items()])
         response = call(self.bootstrap, CREATE_TOPICS, 4, array([string(topic) + int32(-1) + int16(-1) + replicas + configs]) + int32(30_000) + b"\0")
-        response.take("ii")
-        response.text()
-        if response.take("h"):
-            raise AssertionError(f"{topic} is not created: {response.text()}")
+        if errors_in(response):
+            raise AssertionError(f"{topic} is not created: {response['topics'][0]['reason']}")
         self.wait_for_full_isr(topic)
 
     def describe(self, topic):
         """Returns for each partition its leader, the leader's address, its replicas and its ISR."""
         response = call(self.bootstrap, METADATA, 1, array([string(topic)]))
-        addresses = {}
-        for _ in range(response.take("i")):
-            broker, host, port, _rack = response.take("i"), response.text(), response.take("i"), response.text()
-            addresses[broker] = f"{host}:{port}"
-        response.take("iih")
-        response.text()
-        response.take("b")
-        partitions = {}
-        for _ in range(response.take("i")):
-            _error, number, leader = response.take("hii")
-            replicas, isr = response.numbers(), response.numbers()
-            partitions[number] = {"leader": leader, "address": addresses.get(leader), "replicas": replicas, "isr": sorted(isr)}
-        return [partitions[number] for number in sorted(partitions)]
+        addresses = {broker["id"]: f"{broker['host']}:{broker['port']}" for broker in response["brokers"]}
+        return [{"leader": each["leader"], "address": addresses.get(each["leader"]), "replicas": each["replicas"], "isr": sorted(each["isr"])}
+                for each in sorted(partitions_of(response), key=lambda each: each["index"])]
 
     def wait_for_full_isr(self, topic):
         def is_full():
@@ -97,7 +57,8 @@ class Ledger:
         wait_until(is_full, lambda: f"all replicas of {topic} in sync: {self.describe(topic)}", 90)
 
     def elect_preferred(self, topic, partition=0):
-        call(self.bootstrap, ELECT_LEADERS, 1, int8(0) + array([string(topic) + array([int32(partition)])]) + int32(30_000))
+        with WireClient(self.bootstrap, seconds=30) as connection:
+            connection.call(request(ELECT_LEADERS, 1, int8(0) + one_partition(topic, partition) + int32(30_000)))
 
     def write(self, topic, partition=0, at=None, size=100, timeout_ms=1000):
         """Sends one record with acks=all to the leader, or to the address `at`. Returns True if it is confirmed."""
@@ -105,12 +66,9 @@ class Ledger:
         body = int16(-1) + int16(-1) + int32(timeout_ms) + array([string(topic) + array([int32(partition) + data(one_record(value))])])
         with contextlib.suppress(*NO_RESPONSE):
             if address := at or self.describe(topic)[partition]["address"]:
-                response = call(address, PRODUCE, 3, body)
-                response.take("i")
-                response.text()
-                _count, _partition, error, offset = response.take("iihq")
-                if error == 0:
-                    self.confirmed.setdefault((topic, partition), []).append((offset, value))
+                [result] = partitions_of(call(address, PRODUCE, 3, body))
+                if result["error"] == 0:
+                    self.confirmed.setdefault((topic, partition), []).append((result["offset"], value))
                     return True
         return False
 
@@ -137,10 +95,7 @@ class Ledger:
         wanted = array([string(topic) + array([int32(partition) + int64(0) + int32(50 << 20)])])
         with contextlib.suppress(*NO_RESPONSE):
             if address := self.describe(topic)[partition]["address"]:
-                response = call(address, FETCH, 4, int32(-1) + int32(0) + int32(0) + int32(50 << 20) + int8(0) + wanted)
-                response.take("ii")
-                response.text()
-                _count, _partition, error, _high_watermark, _stable, _aborted, size = response.take("iihqqii")
-                if error == 0:
-                    return [response.read(max(0, size))]
+                [result] = partitions_of(call(address, FETCH, 4, int32(-1) + int32(0) + int32(0) + int32(50 << 20) + int8(0) + wanted))
+                if result["error"] == 0:
+                    return [result["records"] or b""]
         return None

@@ -2,18 +2,17 @@
 
 import json
 import subprocess
-import time
 import urllib.request
 
 from tests.kafka.harness import write_config
 from tests.kafka.joins import AUTHORIZER, MANY_SNAPSHOTS
 from tests.kafka.mirrors import MirrorTestCase
-from tests.support.kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
+from tests.support.client import Client
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DONE, program, wait_until
+from tests.support.record_batches import encode_batch
 
 OURS = 3
-CREATE_PARTITIONS = 37
 RIGHTS = {"authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS"}
 DAY_MS = 86_400_000
 
@@ -65,14 +64,7 @@ class LinkTestCase(MirrorTestCase):
 
     def write_as(self, address, topic, producer_id):
         """Writes the first record of a producer: a client cannot choose its id."""
-        now = int64(int(time.time() * 1000))
-        record = int8(0) + varint(0) + varint(0) + varint(-1) + varint(1) + b"x" + varint(0)
-        content = int16(0) + int32(0) + now + now + int64(producer_id) + int16(0) + int32(0) + int32(1) + varint(len(record)) + record
-        batch = int64(0) + int32(9 + len(content)) + int32(0) + int8(2) + crc32c(content).to_bytes(4, "big") + content
-        topics = array([string(topic) + array([int32(0) + data(batch)])])
-        with WireClient(address) as client:
-            response = client.call(request(PRODUCE, 3, int16(-1) + int16(-1) + int32(10000) + topics))
-        self.assertEqual(response[14 + len(topic):16 + len(topic)], int16(0), "the error of the only partition")
+        Client(address).put_batch(topic, 0, encode_batch([(None, b"x")], 0, producer=(producer_id, 0, 0), is_transactional=False))
 
     def assert_copied(self, topic, copy=None):
         """Every replica at the target has the source's bytes."""

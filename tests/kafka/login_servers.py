@@ -14,11 +14,12 @@ import subprocess
 import threading
 import time
 
+from tests.support.api_keys import SASL_AUTHENTICATE, SASL_HANDSHAKE
 from tests.support.ports import free_port_range
 from tests.support.program_runs import wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent / "logins"
-SASL_HANDSHAKE, SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED = 17, 36, 58
+SASL_AUTHENTICATION_FAILED = 58
 
 
 @functools.cache

@@ -2,7 +2,8 @@
 
 import struct
 
-from tests.support.kafka_wire import CREATE_TOPICS, METADATA, WireClient, array, int8, int16, int32, request, string
+from tests.support.api_keys import CREATE_TOPICS, METADATA
+from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_USAGE, ProgramTestCase, wait_until
 

@@ -8,17 +8,20 @@ import time
 
 from tests.kafka.go_cluster import BROKERS, GoCluster, build
 from tests.kafka.kafka_cluster import Driver, java_command, kafka_script
-from tests.kafka.ledger import FETCH, call, one_record
+from tests.kafka.ledger import call, one_record
 from tests.kafka.random_faults import fault_chance
-from tests.support.kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string
+from tests.support.api_keys import ADD_PARTITIONS_TO_TXN, END_TXN, FETCH, INIT_PRODUCER_ID, PRODUCE
+from tests.support.exchange import errors_in
+from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.log_files import read_log
+from tests.support.messages import partitions_of
 from tests.support.program_runs import ProgramTestCase, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOPIC, PARTITIONS = "orders", 3
 ROUNDS, RECORDS = 100, 250  # in a round each of the four producers writes so many records
 SECONDS = 180
-INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN, WRITE_TXN_MARKERS = 22, 24, 26, 27
+WRITE_TXN_MARKERS = 27
 INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, CONCURRENT_TRANSACTIONS, TRANSACTION_COORDINATOR_FENCED = 47, 48, 51, 52
 PASSING_ERRORS = (3, 6, 7, 19, 20)  # on a busy machine a session may expire, and another broker leads
 
@@ -74,8 +77,9 @@ class Transaction:
         self._cluster, self._sequence = cluster, 0
 
         def is_initialized():
-            _throttle, error, self.id, self.epoch = call(cluster.address(0), INIT_PRODUCER_ID, 1, string("raw") + int32(timeout_ms)).take("ihqh")
-            return error == 0
+            response = call(cluster.address(0), INIT_PRODUCER_ID, 1, string("raw") + int32(timeout_ms))
+            self.id, self.epoch = response["producer"], response["epoch"]
+            return response["error"] == 0
 
         wait_until(is_initialized, "a producer id")
 
@@ -83,10 +87,10 @@ class Transaction:
         """Tries again while the markers of the last transaction are written."""
 
         def attempt():
-            error = call(self._cluster.address(0), api, 1, string("raw") + int64(self.id) + int16(self.epoch) + body).getvalue()[-2:]
-            return error != int16(CONCURRENT_TRANSACTIONS) and error
+            response = call(self._cluster.address(0), api, 1, string("raw") + int64(self.id) + int16(self.epoch) + body)
+            return CONCURRENT_TRANSACTIONS not in errors_in(response) and response
 
-        return int.from_bytes(wait_until(attempt, "the markers"), "big")
+        return max(errors_in(wait_until(attempt, "the markers")), default=0)
 
     def add(self):
         return self._to_coordinator(ADD_PARTITIONS_TO_TXN, array([string(TOPIC) + array([int32(0)])]))
@@ -95,12 +99,10 @@ class Transaction:
         return self._to_coordinator(END_TXN, int8(1))
 
     def write(self, value):
-        batch = one_record(value)
-        content = int16(0x10) + batch[23:43] + int64(self.id) + int16(self.epoch) + int32(self._sequence) + batch[57:]
-        batch = batch[:17] + crc32c(content).to_bytes(4, "big") + content
+        batch = one_record(value, producer=(self.id, self.epoch, self._sequence))
         body = string("raw") + int16(-1) + int32(30_000) + array([string(TOPIC) + array([int32(0) + data(batch)])])
-        error, response = ask_leader(self._cluster, PRODUCE, 3, body, "i")
-        self.offset = response.take("q")
+        error, response = ask_leader(self._cluster, PRODUCE, 3, body)
+        self.offset = response["offset"]
         self._sequence += error == 0
         return error
 
@@ -108,20 +110,19 @@ class Transaction:
         """Sends the commit marker of the coordinator's first round."""
         topics = b"\2" + bytes([len(TOPIC) + 1]) + TOPIC.encode() + b"\2" + int32(0) + b"\0"
         marker = int64(self.id) + int16(self.epoch) + int8(1) + topics + int32(0) + b"\0"
-        response = call(self._cluster.ledger.describe(TOPIC)[0]["address"], WRITE_TXN_MARKERS, 1, b"\0\2" + marker + b"\0")
-        return int.from_bytes(response.getvalue()[-6:-4], "big")
+        with WireClient(self._cluster.ledger.describe(TOPIC)[0]["address"], seconds=30) as connection:
+            response = connection.call(request(WRITE_TXN_MARKERS, 1, b"\0\2" + marker + b"\0"))
+        return int.from_bytes(response[-6:-4], "big")
 
 
-def ask_leader(cluster, api, version, body, before_topic):
-    """Returns the error code of partition 0, and the rest of the response."""
+def ask_leader(cluster, api, version, body):
+    """Returns the error code of partition 0, and its part of the response."""
 
     def attempt():
         if not (address := cluster.ledger.describe(TOPIC)[0]["address"]):
             return None
-        response = call(address, api, version, body)
-        response.take(before_topic)
-        response.text()
-        error = response.take("iih")[2]
+        [response] = partitions_of(call(address, api, version, body))
+        error = response["error"]
         return error not in PASSING_ERRORS and (error, response)
 
     return wait_until(attempt, "a response of the leader")
@@ -289,9 +290,8 @@ class GoBrokerTest(ProgramTestCase):
         body = int32(-1) + int32(0) + int32(0) + int32(1 << 20) + int8(1) + array([string(TOPIC) + array([int32(0) + int64(0) + int32(1 << 20)])])
 
         def stable():
-            error, response = ask_leader(self.cluster, FETCH, 4, body, "ii")
-            _high_watermark, stable_offset, count = response.take("qqi")
-            return error == 0 and stable_offset >= end and [[response.take("qq")[1] for _ in range(count)]]
+            error, response = ask_leader(self.cluster, FETCH, 4, body)
+            return error == 0 and response["last_stable"] >= end and [[each["offset"] for each in response["aborted"] or ()]]
 
         self.assertEqual(wait_until(stable, f"a last stable offset of {end}")[0], aborted)
 

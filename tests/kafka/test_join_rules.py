@@ -10,27 +10,14 @@ import time
 from tests.kafka.harness import USUAL_SESSIONS
 from tests.kafka.joins import AUTHORIZER, OURS, JoinTestCase, listener_port
 from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, kafka_script
-from tests.support.kafka_wire import (
-    INCREMENTAL_ALTER_CONFIGS,
-    PRODUCE,
-    WireClient,
-    array,
-    crc32c,
-    data,
-    int8,
-    int16,
-    int32,
-    int64,
-    request,
-    string,
-    varint,
-)
+from tests.support.api_keys import CREATE_ACLS, FETCH, INCREMENTAL_ALTER_CONFIGS, PRODUCE
+from tests.support.kafka_wire import WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
 from tests.support.log_files import batches, read_log
 from tests.support.program_runs import EXIT_DONE, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 KAFKAS = 1
-FETCH, CREATE_ACLS, ALTER_CLIENT_QUOTAS = 1, 30, 49
+ALTER_CLIENT_QUOTAS = 49
 INVALID_TIMESTAMP, INVALID_RECORD, MESSAGE_TOO_LARGE, TOPIC_AUTHORIZATION_FAILED = 32, 87, 10, 29
 INVALID_CONFIG = 40
 DENY, ALLOW = 2, 3

@@ -7,7 +7,8 @@ import signal
 import subprocess
 
 from tests.kafka.kafka_cluster import kafka_script
-from tests.kafka.links import CREATE_PARTITIONS, OURS, AuthorizedLinkTestCase, LinkTestCase
+from tests.kafka.links import OURS, AuthorizedLinkTestCase, LinkTestCase
+from tests.support.api_keys import CREATE_PARTITIONS
 from tests.support.kafka_wire import WireClient, array, int8, int32, request, string
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, program, wait_until

@@ -1,12 +1,12 @@
 """Where a link's copies lie, which topics of the target it takes over, and several links in one target."""
 
 from tests.kafka.harness import write_config
-from tests.kafka.links import CREATE_PARTITIONS, DAY_MS, OURS, TopicsTestCase
+from tests.kafka.links import DAY_MS, OURS, TopicsTestCase
+from tests.support.api_keys import CREATE_PARTITIONS, INIT_PRODUCER_ID, UNREGISTER_BROKER
 from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 
 OTHER_LINK = 4
-INIT_PRODUCER_ID, UNREGISTER_BROKER = 22, 64
 UNCLEAN = "unclean.leader.election.enable"
 PAGE = ("--http", "127.0.0.1:0")
 

@@ -8,6 +8,7 @@ import urllib.request
 from tests.kafka.harness import write_config
 from tests.kafka.kafka_cluster import kafka_script
 from tests.kafka.links import DAY_MS, OURS, TopicsTestCase
+from tests.support.api_keys import UNREGISTER_BROKER
 from tests.support.client import Client
 from tests.support.kafka_wire import WireClient, int32, request
 from tests.support.log_files import read_log
@@ -15,7 +16,7 @@ from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
 
 NOTES = "slipstream-mirror-promoted"
-UNREGISTER_BROKER, NO_TAGS = 64, b"\0"
+NO_TAGS = b"\0"
 
 
 class PromoteByTopicTest(TopicsTestCase):

@@ -10,9 +10,10 @@ from tests.kafka.harness import USUAL_SESSIONS
 from tests.kafka.kafka_cluster import compiled_classes, kafka_script
 from tests.kafka.links import LinkTestCase
 from tests.kafka.tiered_storage import tiered_storage
-from tests.support.client import Client, records_in
+from tests.support.client import Client
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
+from tests.support.record_batches import records_in
 
 MIB = 1 << 20
 RECORD_BYTES = 1000

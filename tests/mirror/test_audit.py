@@ -7,14 +7,14 @@ import urllib.request
 from unittest import mock
 
 from tests.support import messages
+from tests.support.api_keys import CREATE_TOPICS, DESCRIBE_CONFIGS, FETCH, HEARTBEAT, JOIN_GROUP, LIST_GROUPS, METADATA, OFFSET_FETCH
 from tests.support.kafka_wire import array, data, int32, string
-from tests.support.messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, TEXT
+from tests.support.messages import TEXT
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 from tests.support.troubles import COORDINATOR_LOADS
 from tests.support.two_leaders import TwoLeadersTestCase
 
-JOIN_GROUP, HEARTBEAT = 11, 12
 TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
 WITH_GROUP = ("--group", "billing")
 MINUTE_MS, HOUR_MS = 60_000, 3_600_000
@@ -80,7 +80,7 @@ class AuditTest(AuditTestCase):
         self.fill()
         self.source.set("orders", "cleanup.policy", "compact")
         self.target.create("orders")
-        self.target.proxy.rules = {DESCRIBE_SETTINGS: rule}
+        self.target.proxy.rules = {DESCRIBE_CONFIGS: rule}
         self.assert_line_of_error(self.mirror(), ["the target does not describe the settings"])
         self.target.delete_records("orders", 0, 100)
         self.assertIn("lacks older records", self.mirror(expected=EXIT_DIVERGENCE).stderr)
@@ -177,8 +177,8 @@ class AuditTest(AuditTestCase):
         self.fill()
         self.mirror(*WITH_GROUP)
         protocols = array([string("range") + data(b"")])
-        joined = self.target._call(JOIN_GROUP, 2, string("billing") + 2 * int32(300_000) + string("") + string("consumer") + protocols)
-        self.assertEqual(joined.numbers("ih")[1], 0)
+        joined = self.target.call_once(JOIN_GROUP, string("billing") + 2 * int32(300_000) + string("") + string("consumer") + protocols)
+        self.assertEqual(joined["error"], 0)
         self.assert_line_of_error(self.mirror(*WITH_GROUP), ["group billing", "has members"])
         _run, status = self.start_with_status(*WITH_GROUP)
         wait_until(lambda: [group["state"] for group in status()["groups"]] == ["active_at_target"], "the state of the group")
@@ -234,7 +234,7 @@ class RaisedRetentionTest(AuditTestCase):
         """Writes ten records of each age."""
         self.source.set("orders", "retention.ms", -1)
         for index, age in enumerate(ages_ms):
-            with mock.patch("tests.support.client.time") as clock:
+            with mock.patch("tests.support.record_batches.time") as clock:
                 clock.time_ns.return_value = time.time_ns() - age * 1_000_000
                 self.source.produce("orders", 0, range(10 * index, 10 * index + 10))
 

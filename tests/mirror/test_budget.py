@@ -5,8 +5,8 @@ import json
 import threading
 import urllib.request
 
+from tests.support.api_keys import PRODUCE
 from tests.support.client import Client
-from tests.support.messages import PRODUCE
 from tests.support.program_runs import EXIT_DONE, EXIT_USAGE, ProgramTestCase
 from tests.support.proxy import Proxy
 

@@ -3,8 +3,9 @@
 import itertools
 import struct
 
-from tests.support.client import EARLIEST, record_batch
+from tests.support.client import EARLIEST
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
+from tests.support.record_batches import record_batch
 from tests.support.two_leaders import TwoLeadersTestCase
 
 DIRECTIONS, POSITIONS = "slipstream-mirror-directions", "slipstream-mirror-positions"

@@ -3,13 +3,12 @@
 import itertools
 import threading
 
+from tests.support.api_keys import CREATE_TOPICS, DELETE_TOPICS, METADATA, PRODUCE
 from tests.support.kafka_wire import array, int32, string
-from tests.support.messages import CREATE_TOPICS, METADATA, PRODUCE
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.proxy import Proxy
 from tests.support.two_leaders import TwoLeadersTestCase
 
-DELETE_TOPICS = 20
 COPIED = 10
 LOSS = "orders-0 has lost records before others that were copied"
 
@@ -32,7 +31,7 @@ class EmptiedLogTest(TwoLeadersTestCase):
     proxy_type = HoldingProxy
 
     def delete_copy(self):
-        self.target._call(DELETE_TOPICS, 1, array([string("orders")]) + int32(10_000))
+        self.target.call_once(DELETE_TOPICS, array([string("orders")]) + int32(10_000))
         wait_until(lambda: "orders" not in self.target.topics(), lambda: "the deletion")
 
     def create_copy_again(self):

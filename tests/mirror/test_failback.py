@@ -6,11 +6,11 @@ import re
 import shlex
 from typing import NamedTuple
 
-from tests.support.kafka_wire import crc32c, data, int8, int16, int32, int64, varint
+from tests.support.api_keys import FETCH
+from tests.support.kafka_wire import int16, int32
 from tests.support.letter_logs import TIMESTAMP
-from tests.support.messages import FETCH
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from tests.support.record_batches import ABORT, COMMIT, CONTROL, TRANSACTIONAL
+from tests.support.record_batches import ABORT, COMMIT, CONTROL, TRANSACTIONAL, batch_at
 from tests.support.two_leaders import TwoLeadersTestCase
 
 # What becomes of a producer's transaction at the old source. The link has copied it, half of it, or nothing.
@@ -28,10 +28,8 @@ class Batch(NamedTuple):
     time_ms: int = TIMESTAMP
 
     def at(self, offset):
-        record = int8(0) + varint(0) + varint(0) + varint(len(self.key)) + self.key + varint(len(self.value)) + self.value + varint(0)
-        producer = int64(self.producer) + int16(min(self.producer, 0)) + int32(self.sequence)
-        content = int16(self.attributes) + int32(0) + 2 * int64(self.time_ms) + producer + int32(1) + varint(len(record)) + record
-        return int64(offset) + data(int32(0) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
+        producer = (self.producer, min(self.producer, 0), self.sequence)
+        return batch_at(self.time_ms, [(self.key, self.value)], offset, producer=producer, attributes=self.attributes)
 
 
 def plain(value):

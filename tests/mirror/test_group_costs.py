@@ -4,13 +4,12 @@ import collections
 import struct
 import threading
 
-from tests.support.messages import FETCH, OFFSET_FETCH
+from tests.support.api_keys import FETCH, FIND_COORDINATOR, OFFSET_COMMIT, OFFSET_FETCH
 from tests.support.program_runs import wait_until
 from tests.support.proxy import Proxy
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 from tests.support.two_leaders import TwoLeadersTestCase
 
-OFFSET_COMMIT, FIND_COORDINATOR = 8, 10
 TRANSACTIONS = 1_500
 Exchange = collections.namedtuple("Exchange", "api request response_bytes connection")
 

@@ -1,10 +1,9 @@
 """A fault of a cluster that passes by itself neither ends a mirror nor raises an alarm."""
 
-from tests.support.messages import ADD_PARTITIONS, CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS, METADATA
+from tests.support.api_keys import CREATE_PARTITIONS, CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS, INIT_PRODUCER_ID, METADATA
 from tests.support.program_runs import wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
 
-INIT_PRODUCER_ID = 22
 UNKNOWN_TOPIC, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR = 3, 37, 38
 NINETY_DAYS, WEEK = "7776000000", "604800000"
 
@@ -28,7 +27,7 @@ class PassingFaultsTest(TwoLeadersTestCase):
         calls = []
         self.source.create("parcels", 3)
         self.target.create("parcels", 2)
-        self.target.proxy.rules = {ADD_PARTITIONS: has_them_already}
+        self.target.proxy.rules = {CREATE_PARTITIONS: has_them_already}
         self.assertNotIn("INVALID_PARTITIONS", self.mirror().stderr)
         self.assertEqual(len(self.target.topics()["parcels"]), 3)
 
@@ -53,7 +52,7 @@ class PassingFaultsTest(TwoLeadersTestCase):
             response = call.forward()
             return response | {"topics": [topic | {"error": UNKNOWN_TOPIC, "settings": []} for topic in response["topics"]]}
 
-        self.source.proxy.rules = {DESCRIBE_SETTINGS: does_not_know_it}
+        self.source.proxy.rules = {DESCRIBE_CONFIGS: does_not_know_it}
         self.assertRegex(self.mirror().stderr, "UNKNOWN_TOPIC_OR_PARTITION; trying again")
         self.assertIn("orders", self.target.topics())
 
@@ -72,7 +71,7 @@ class PassingFaultsTest(TwoLeadersTestCase):
         run = self.start("mirror", "--config", file)
         self.addCleanup(run.kill)
         run.wait_for_output("1/1 partitions caught up")
-        self.target.proxy.rules = {CHANGE_SETTINGS: lose_connection}
+        self.target.proxy.rules = {INCREMENTAL_ALTER_CONFIGS: lose_connection}
         self.source.set("orders", "retention.ms", NINETY_DAYS)
         wait_until(lambda: self.target.settings("a.orders").get("retention.ms") == NINETY_DAYS, "the copy gets the retention")
         self.assertNotIn("audit:", run.output)

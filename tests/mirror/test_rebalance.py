@@ -5,12 +5,12 @@ import json
 import threading
 import urllib.request
 
+from tests.support.api_keys import JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP
 from tests.support.kafka_wire import array, data, int32, string
 from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.support.proxy import Proxy
 from tests.support.two_leaders import TwoLeadersTestCase
 
-JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP = 11, 13, 14
 GROUP, OLD_PROTOCOL = "copiers", "selections-1"
 PARCELS = {f"parcels-{index}" for index in range(6)}
 
@@ -36,21 +36,17 @@ class EarlierRelease:
         """Returns the other members if it is the leader."""
         protocols = array([string(OLD_PROTOCOL) + data(b"parcels\n")])
         request = string(GROUP) + int32(60_000) * 2 + string(self.member_id) + string("slipstream-mirror") + protocols
-        response = self.coordinator._call(JOIN_GROUP, 2, request)
-        response.number("i")  # the throttle time
-        response.check_error()
-        self.generation, _, _, self.member_id = response.number("i"), response.string(), response.string(), response.string()
-        members = response.array(lambda: (response.string(), response.read(response.number("i"))))
-        return {member: selection for member, selection in members if member != self.member_id}
+        response = self.coordinator.call(JOIN_GROUP, request)
+        self.generation, self.member_id = response["generation"], response["member"]
+        return {member["id"]: member["metadata"] for member in response["members"] if member["id"] != self.member_id}
 
     def sync(self, shares):
         assignments = array([string(member) + data("".join(f"{name}\n" for name in share).encode()) for member, share in shares.items()])
-        response = self.coordinator._call(SYNC_GROUP, 0, string(GROUP) + int32(self.generation) + string(self.member_id) + assignments)
-        response.check_error()
-        return set(response.read(response.number("i")).decode().split())
+        response = self.coordinator.call(SYNC_GROUP, string(GROUP) + int32(self.generation) + string(self.member_id) + assignments)
+        return set(response["assignment"].decode().split())
 
     def leave(self):
-        self.coordinator._call(LEAVE_GROUP, 0, string(GROUP) + string(self.member_id)).check_error()
+        self.coordinator.call(LEAVE_GROUP, string(GROUP) + string(self.member_id))
 
 
 class RebalanceTest(TwoLeadersTestCase):

@@ -1,6 +1,6 @@
 """--repair-keys, after the source's cleaner has removed tombstones that the mirror never saw."""
 
-from tests.support.messages import PRODUCE
+from tests.support.api_keys import PRODUCE
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
 

@@ -7,11 +7,10 @@ import subprocess
 import time
 
 from tests.mirror.request_gate import Gate
+from tests.support.api_keys import FETCH, PRODUCE
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, ProgramTestCase, program, wait_until
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
-
-PRODUCE, FETCH = 0, 1
 
 
 class MirrorRunsTest(ProgramTestCase):

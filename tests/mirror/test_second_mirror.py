@@ -4,11 +4,11 @@ import threading
 from unittest import mock
 
 from tests.support import messages
-from tests.support.messages import PRODUCE, TEXT
+from tests.support.api_keys import OFFSET_COMMIT, PRODUCE
+from tests.support.messages import TEXT
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 from tests.support.two_leaders import TwoLeadersTestCase
 
-OFFSET_COMMIT = 8
 ORIGINS, POSITIONS = "slipstream-mirror-origins", "slipstream-mirror-positions"
 RECORDS = 20
 

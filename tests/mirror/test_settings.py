@@ -2,7 +2,7 @@
 
 import itertools
 
-from tests.support.messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS
+from tests.support.api_keys import CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 from tests.support.two_leaders import TwoLeadersTestCase
 
@@ -18,7 +18,7 @@ class RefusedSettingsTest(TwoLeadersTestCase):
         self.target = self.new_cluster("hosted", "--property", f"log.retention.ms={WEEK}")
         self.source.produce("orders", 0, range(10))
 
-    def refuse(self, is_refused, apis=(CREATE_TOPICS, CHANGE_SETTINGS)):
+    def refuse(self, is_refused, apis=(CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS)):
         def rule(call):
             [topic] = call.request["topics"]
             if not any(is_refused(setting["name"]) for setting in topic["settings"]):
@@ -35,7 +35,7 @@ class RefusedSettingsTest(TwoLeadersTestCase):
         self.assertEqual(self.target.settings("orders"), {"retention.ms": NINETY_DAYS, "segment.bytes": "2000000"})
 
     def test_a_target_that_changes_nothing_later_gets_the_retention(self):
-        self.refuse(lambda name: True, [CHANGE_SETTINGS])
+        self.refuse(lambda name: True, [INCREMENTAL_ALTER_CONFIGS])
         self.assertEqual(self.mirror().complaints, [])
         self.assertEqual(self.target.settings("orders")["retention.ms"], NINETY_DAYS)
 
@@ -76,7 +76,7 @@ class RefusedSettingsTest(TwoLeadersTestCase):
             return response | {"topics": [topic | {"error": error, "settings": []} for topic in response["topics"]]} if error else response
 
         self.target.create("orders", 1)
-        self.target.proxy.rules = {DESCRIBE_SETTINGS: rule}
+        self.target.proxy.rules = {DESCRIBE_CONFIGS: rule}
         return records
 
     def test_records_wait_until_the_target_describes_their_topic(self):

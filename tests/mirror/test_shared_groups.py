@@ -5,10 +5,10 @@ import re
 import signal
 import urllib.request
 
+from tests.support.api_keys import DESCRIBE_GROUPS, JOIN_GROUP, LIST_GROUPS
 from tests.support.client import EARLIEST
-from tests.support.messages import LIST_GROUPS
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
-from tests.support.refused_groups import DESCRIBE_GROUPS, JOIN_GROUP, RefusedGroupsTestCase
+from tests.support.refused_groups import RefusedGroupsTestCase
 from tests.support.troubles import COORDINATOR_LOADS
 
 SKIPPED = "another mirror shares topic parcels.*give both the same groups, or exclude the topic from one"

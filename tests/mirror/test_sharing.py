@@ -1,8 +1,8 @@
 """Two mirrors that share the partitions of an earlier copy."""
 
+from tests.support.api_keys import CREATE_PARTITIONS
 from tests.support.client import Client
 from tests.support.kafka_wire import array, int8, int32, string
-from tests.support.messages import ADD_PARTITIONS
 from tests.support.program_runs import wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
 
@@ -10,7 +10,7 @@ HOUR, MONTH = "3600000", "2592000000"
 
 
 def grow(cluster: Client, topic: str, partitions: int) -> None:
-    cluster._call(ADD_PARTITIONS, 0, array([string(topic) + int32(partitions) + int32(-1)]) + int32(10_000) + int8(0))
+    cluster.call_once(CREATE_PARTITIONS, array([string(topic) + int32(partitions) + int32(-1)]) + int32(10_000) + int8(0))
 
 
 class SharingTest(TwoLeadersTestCase):

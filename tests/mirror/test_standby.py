@@ -2,13 +2,11 @@
 
 import base64
 
+from tests.support.api_keys import JOIN_GROUP, LIST_GROUPS
 from tests.support.client import EARLIEST
 from tests.support.kafka_wire import array, data, int32, string
-from tests.support.messages import LIST_GROUPS
 from tests.support.program_runs import EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
-
-JOIN_GROUP = 11
 
 
 class StandbyTest(TwoLeadersTestCase):
@@ -76,8 +74,8 @@ class StandbyTest(TwoLeadersTestCase):
             self.source.commit(f"of-{topic}", topic, 0, 20)
         flags = ("--follow-deletes", ".*", "--group", ".*")
         self.mirror(*flags)
-        self.target._call(JOIN_GROUP, 2, string("of-joined") + int32(300_000) + int32(300_000) + string("") + string("consumer")
-                          + array([string("range") + data(b"")]))
+        self.target.call_once(JOIN_GROUP, string("of-joined") + int32(300_000) + int32(300_000) + string("") + string("consumer")
+                              + array([string("range") + data(b"")]))
         self.target.commit("of-stopped", "stopped", 0, 30)
         for topic in starts:
             self.source.delete_records(topic, 0, 90)

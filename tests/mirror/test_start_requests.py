@@ -3,8 +3,8 @@
 import collections
 import contextlib
 
+from tests.support.api_keys import FETCH, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH
 from tests.support.counting_proxy import CountingProxy
-from tests.support.messages import EPOCH_END, FETCH, LIST_OFFSETS
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 TOPICS, PARTITIONS = ("a", "b", "c"), 50
@@ -37,7 +37,7 @@ class StartRequestsTest(ProgramTestCase):
             proxy.requests.clear()
         yield
         counts = collections.Counter((side, request.api) for side, proxy in proxies.items() for request in proxy.requests
-                                     if request.api in (FETCH, LIST_OFFSETS, EPOCH_END))
+                                     if request.api in (FETCH, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH))
         self.assertGreater(counts["target", FETCH], 0, "no record was read")
         self.assertLess(max(counts.values()), len(ALL) // 3, counts)
 

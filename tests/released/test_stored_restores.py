@@ -1,9 +1,10 @@
 """A restore that a release left unfinished resumes. write_unfinished_restores in write_log_dirs.py says what there is."""
 
 from tests.released.program import ProgramTest, change_byte, object_with
-from tests.support.client import numbered, values_in
+from tests.support.client import numbered
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DONE
+from tests.support.record_batches import values_in
 
 RESTORED = numbered("orders", 0, range(30))  # a restore that began again would take the newer restore point, with 40 records
 

@@ -23,9 +23,10 @@ from pathlib import Path
 from tests.kafka.harness import write_config
 from tests.kafka.kafka_cluster import Driver, KafkaCluster
 from tests.released.program import CENTURY_MS, DELETED_KEYS, KEPT_KEYS, KEYS_FLAGS, change_byte, object_with
+from tests.support.api_keys import PRODUCE
 from tests.support.client import BROKER, Client
 from tests.support.log_files import copied_end_offset, read_log
-from tests.support.messages import PRODUCE, Message
+from tests.support.messages import Message
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream, wait_until
 from tests.support.proxy import Call, Proxy
 

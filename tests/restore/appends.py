@@ -2,7 +2,7 @@
 
 import itertools
 
-from tests.support.messages import PRODUCE
+from tests.support.api_keys import PRODUCE
 from tests.support.program_runs import EXIT_DONE
 from tests.support.two_leaders import TwoLeadersTestCase
 

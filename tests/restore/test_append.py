@@ -6,7 +6,7 @@ import time
 from functools import partial
 
 from tests.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, WEEK_MS, AppendTestCase, old
-from tests.support.messages import OFFSET_FETCH, PRODUCE
+from tests.support.api_keys import OFFSET_FETCH, PRODUCE
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE
 
 GROUP_AUTHORIZATION_FAILED = 30

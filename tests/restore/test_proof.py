@@ -4,12 +4,12 @@ import itertools
 import threading
 from functools import partial
 
+from tests.support.api_keys import CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS, JOIN_GROUP, OFFSET_FETCH, PRODUCE
 from tests.support.client import numbered
-from tests.support.messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS, OFFSET_FETCH, PRODUCE
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
 
-JOIN_GROUP, INVALID_REPLICATION_FACTOR, POLICY_VIOLATION = 11, 38, 44
+INVALID_REPLICATION_FACTOR, POLICY_VIOLATION = 38, 44
 DAY, WEEK, YEAR = "86400000", "604800000", "31536000000"
 RECORDS = numbered("orders", 0, range(10))
 
@@ -121,7 +121,7 @@ class AuditTest(RestoreTestCase):
             with self.subTest(words):
                 name = f"copy{number}"
                 # After its records the restore reads the settings, and corrects what it has read.
-                self.after_response(PRODUCE, 1, partial(self.after_response, DESCRIBE_SETTINGS, 1, partial(act, name)))
+                self.after_response(PRODUCE, 1, partial(self.after_response, DESCRIBE_CONFIGS, 1, partial(act, name)))
                 run = self.restore(name=name, expected=EXIT_DIVERGENCE)
                 self.assertIn(words, run.stderr)
                 self.assertNotRegex(run.stdout, "restored:|keep all records")
@@ -131,7 +131,7 @@ class AuditTest(RestoreTestCase):
     def test_a_run_that_ends_before_its_audit_hides_no_partition(self):
         def grow():
             self.target.grow("orders", 2)
-            self.after_response(DESCRIBE_SETTINGS, 2, lambda: run.kill())  # the second request is the audit's
+            self.after_response(DESCRIBE_CONFIGS, 2, lambda: run.kill())  # the second request is the audit's
 
         self.after_response(PRODUCE, 1, grow)
         run = self.start(*self.restore_args("orders"))
@@ -197,7 +197,7 @@ class RetentionTest(RestoreTestCase):
             return {"throttle_ms": 0, "topics": [{"name": topic["name"], "type": 2, "error": POLICY_VIOLATION, "reason": "not here"}]}
 
         self.target = self.new_cluster("hosted", "--property", f"log.retention.ms={YEAR}")
-        self.target.proxy.rules = dict.fromkeys((CREATE_TOPICS, CHANGE_SETTINGS), refuse_endless)
+        self.target.proxy.rules = dict.fromkeys((CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS), refuse_endless)
         for name in ("untouched", "changed"):
             self.assertIn("refuses endless retention", self.restore(name=name).stderr)
         self.target.set("changed", "retention.ms", DAY)

@@ -6,9 +6,10 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from tests.sabotage.jobs import Has
-from tests.sabotage.wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, Refused
 from tests.sabotage.workload import FIRST_WAVE, HOUR_MS
-from tests.support.messages import DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, partitions_of
+from tests.support.api_keys import DESCRIBE_CONFIGS, DESCRIBE_GROUPS, FETCH, FIND_COORDINATOR, LIST_GROUPS, METADATA, OFFSET_COMMIT, OFFSET_FETCH
+from tests.support.messages import partitions_of
+from tests.support.retrying_client import Refused
 from tests.support.troubles import NO_DATA, READS, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, withhold_records
 
 GROUP_AUTHORIZATION_FAILED = 30
@@ -61,12 +62,12 @@ def hide_topic(proxy, name, error):
     """The list of all topics lacks it, and a request that names it gets the error."""
     def describe(call):
         response = call.forward()
-        is_named = call.api == DESCRIBE_SETTINGS or call.request["topics"]
+        is_named = call.api == DESCRIBE_CONFIGS or call.request["topics"]
         hidden = {"error": error, "id": bytes(16), "partitions": [], "settings": []}
         return response | {"topics": [topic | hidden if topic["name"] == name else topic
                                       for topic in response["topics"] if is_named or topic["name"] != name]}
 
-    return refuse_reads(proxy, name, error) | {METADATA: describe, DESCRIBE_SETTINGS: describe}
+    return refuse_reads(proxy, name, error) | {METADATA: describe, DESCRIBE_CONFIGS: describe}
 
 
 def refuse_commits(group):
@@ -164,7 +165,7 @@ def group_ahead(scene):
 @act(Has.TARGET_CLUSTER, needs_copy=True)
 def group_deleted(scene):
     client, group = scene.target.client, scene.workload.group
-    if not client.committed(group):  # the job has not come to it yet
+    if not client.group_offsets(group):  # the job has not come to it yet
         client.commit(group, scene.workload.orders, 0, 0)
     client.delete_group(group)
 

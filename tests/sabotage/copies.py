@@ -6,9 +6,11 @@ import shutil
 import time
 
 from tests.sabotage import reader
-from tests.sabotage.wire_client import EARLIEST, LATEST, Refused, encode_batch
 from tests.support import sealed_backup
+from tests.support.client import EARLIEST, LATEST
 from tests.support.log_files import base_offset, last_offset
+from tests.support.record_batches import encode_batch
+from tests.support.retrying_client import Refused
 
 HEAD = 4  # offsets that delete_head() deletes
 EXPIRY_SECONDS_MAX = 15
@@ -33,7 +35,7 @@ class ClusterCopy:
 
     def delete_records(self):
         for topic in self.workload.topics:
-            policy = self.client.settings(topic)["cleanup.policy"] if self.client.partitions(topic) else "delete"
+            policy = self.client.all_settings(topic)["cleanup.policy"] if self.client.partitions(topic) else "delete"
             if policy == "compact":  # which refuses DeleteRecords
                 self.client.change_setting(topic, "cleanup.policy", "compact,delete")
             for index in range(max(1, self.client.partitions(topic))):
@@ -58,7 +60,7 @@ class ClusterCopy:
 
     def append_foreign_record(self):
         self.ensure_topic()
-        self.client.produce(self.topic, 0, encode_batch(FOREIGN))
+        self.client.put_batch(self.topic, 0, encode_batch(FOREIGN))
 
     def lose_disk(self):
         with self.site.killed():

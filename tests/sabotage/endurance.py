@@ -13,10 +13,10 @@ from tests.sabotage.cells import Cell
 from tests.sabotage.jobs import UNTIL_CAUGHT_UP
 from tests.sabotage.scene import Scene
 from tests.sabotage.sites import Kafkas
-from tests.sabotage.wire_client import GROUP_RESOURCE, TOPIC_RESOURCE
 from tests.situations.clusters import PATIENCE_SECONDS, Workspace
 from tests.support.ports import free_port_range
 from tests.support.program_runs import ProgramTestCase
+from tests.support.retrying_client import GROUP_RESOURCE, TOPIC_RESOURCE
 
 MINUTES = float(os.environ.get("SLIPSTREAM_ENDURANCE_MINUTES", 20))
 SOURCE_KEEPS_MS, STANDBY_KEEPS_MS = 180_000, 120_000

@@ -13,10 +13,12 @@ import time
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from tests.sabotage.wire_client import EARLIEST, GZIP, LATEST, Refused
+from tests.support.client import EARLIEST, LATEST
 from tests.support.kafka_wire import crc32c
 from tests.support.log_files import BATCH_HEADER, batches, last_offset
 from tests.support.messages import read_unsigned
+from tests.support.record_batches import GZIP
+from tests.support.retrying_client import Refused
 
 CODEC, TRANSACTIONAL, CONTROL = 0x07, 0x10, 0x20  # attributes of a batch
 FOREVER = float("inf")
@@ -141,10 +143,10 @@ def read_partition(client, topic, index):
 
 def read_cluster(client, topics, group):
     # The group comes first, so the records before its offsets are there.
-    contents = Contents({}, client.committed(group), bool(client.members(group)))
+    contents = Contents({}, client.group_offsets(group), bool(client.members(group)))
     for topic in topics:
         if count := client.partitions(topic):
-            contents.topics[topic] = Topic({index: read_partition(client, topic, index) for index in range(count)}, client.settings(topic))
+            contents.topics[topic] = Topic({index: read_partition(client, topic, index) for index in range(count)}, client.all_settings(topic))
     return contents
 
 

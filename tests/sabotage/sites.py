@@ -13,11 +13,25 @@ import urllib.parse
 
 from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.sabotage.reader import records_of, whole_batches
-from tests.sabotage.wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, SYNC_GROUP, Client
 from tests.support import messages
+from tests.support.api_keys import (
+    DESCRIBE_CONFIGS,
+    DESCRIBE_GROUPS,
+    FETCH,
+    FIND_COORDINATOR,
+    LIST_GROUPS,
+    LIST_OFFSETS,
+    METADATA,
+    OFFSET_COMMIT,
+    OFFSET_FETCH,
+    OFFSET_FOR_LEADER_EPOCH,
+    PRODUCE,
+    SYNC_GROUP,
+)
 from tests.support.log_files import last_offset
-from tests.support.messages import BYTES, FETCH, LIST_GROUPS, LIST_OFFSETS, METADATA, OFFSET_FETCH, PRODUCE, TEXT, Codec, partitions_of
+from tests.support.messages import BYTES, TEXT, Codec, partitions_of
 from tests.support.proxy import Proxy
+from tests.support.retrying_client import RetryingClient
 
 DESCRIBE_CLUSTER = 60
 BROKER_SETTINGS = ("log.retention.check.interval.ms=200", "log.cleaner.backoff.ms=200", "log.cleaner.dedupe.buffer.size=2000000",
@@ -44,8 +58,8 @@ messages.RESPONSES |= {
     OFFSET_COMMIT: [("throttle_ms", "i", 3), ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("error", "h")])])],
 }
 messages.VERSIONS_MAX[OFFSET_FETCH] = 5  # the last one without tagged fields, so that its beginning can be read alone
-CHANGED_APIS = (METADATA, FIND_COORDINATOR, FETCH, LIST_OFFSETS, LIST_GROUPS, OFFSET_COMMIT, OFFSET_FETCH, messages.EPOCH_END,
-                messages.DESCRIBE_SETTINGS, DESCRIBE_GROUPS)
+CHANGED_APIS = (METADATA, FIND_COORDINATOR, FETCH, LIST_OFFSETS, LIST_GROUPS, OFFSET_COMMIT, OFFSET_FETCH, OFFSET_FOR_LEADER_EPOCH,
+                DESCRIBE_CONFIGS, DESCRIBE_GROUPS)
 
 
 class Hold:
@@ -158,7 +172,7 @@ class Site:
 
     def __init__(self, workspace, broker, has_proxy=True):
         self.workspace = workspace
-        self.client = workspace.enter_context(contextlib.closing(Client(broker)))
+        self.client = workspace.enter_context(contextlib.closing(RetryingClient(broker)))
         self.config = workspace.new_path("client.properties")
         self.config.touch(0o600)
         self.config.write_text("client.id=sabotage\nbootstrap.timeout.ms=240s\n")  # a busy machine is no false alarm
@@ -226,7 +240,7 @@ class Kafkas(contextlib.ExitStack):
                 cluster = KafkaCluster(self._directory / name, 1, (*KAFKA_SETTINGS, *settings), SHORT_LIVED_JVM, version=version)
                 self.callback(cluster.close)
                 cluster.start()
-                with contextlib.closing(Client(cluster.address(1))) as client:
+                with contextlib.closing(RetryingClient(cluster.address(1))) as client:
                     client.await_coordinator("first")
                     client.await_coordinator("first", is_transaction=True)
                 self._clusters[name] = cluster

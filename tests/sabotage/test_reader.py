@@ -6,7 +6,7 @@ import time
 import unittest
 
 from tests.sabotage.reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records, read_log_dir
-from tests.sabotage.wire_client import encode_batch
+from tests.support.record_batches import encode_batch
 
 KEEPS = {"cleanup.policy": "delete", "retention.ms": "100000"}
 COMPACTS = {"cleanup.policy": "compact"}

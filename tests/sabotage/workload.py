@@ -7,7 +7,9 @@ import time
 import traceback
 
 from tests.sabotage import reader
-from tests.sabotage.wire_client import LATEST, Transaction, encode_batch
+from tests.support.client import LATEST
+from tests.support.record_batches import encode_batch
+from tests.support.retrying_client import Transaction
 
 HOUR_MS = 3_600_000
 DAY_MS = 24 * HOUR_MS
@@ -45,7 +47,7 @@ class Workload:
         return [(key or value, value.ljust(size, b".")) for value in values]
 
     def write(self, topic, index, count=2, age_seconds=60, **options):
-        self.client.produce(topic, index, encode_batch(self.new_records(count, **options), age_seconds))
+        self.client.put_batch(topic, index, encode_batch(self.new_records(count, **options), age_seconds))
 
     def write_wave(self, end, last_size=0):
         """Writes batches of two records. Those of the last batch of the first partition have `last_size` bytes."""
@@ -76,7 +78,7 @@ class Workload:
             self.write(topic, number % partitions, age_seconds=0, key=key, size=size if "retention.bytes" in settings else 0)
         if number % 10 == 0:
             (key, value), = self.new_records(1)
-            self.client.produce(self.users, 0, encode_batch([(key, value), (key, None)], 0))
+            self.client.put_batch(self.users, 0, encode_batch([(key, value), (key, None)], 0))
         if transaction:
             transaction.end(commits=number % 2 == 0)
         self.client.commit(self.group, self.orders, 0, self.client.offset(self.orders, 0, LATEST) - 1)

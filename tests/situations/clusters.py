@@ -8,9 +8,11 @@ import pathlib
 import threading
 from collections.abc import Callable
 
-from tests.support.kafka_wire import PRODUCE, WireClient, array, data, int16, int32, request, string
+from tests.support.api_keys import CREATE_TOPICS, PRODUCE
+from tests.support.exchange import errors_in, exchange
+from tests.support.kafka_wire import WireClient, array, data, int16, int32, string
 from tests.support.letter_logs import batch, last_epoch, split
-from tests.support.messages import CREATE_TOPICS
+from tests.support.messages import partitions_of
 from tests.support.ports import free_port_range
 from tests.support.program_runs import Lead, Slipstream, wait_until
 from tests.support.proxy import Proxy
@@ -117,8 +119,8 @@ class Cluster:
     def create_topic(self, name: str) -> None:
         with WireClient(f"127.0.0.1:{self.broker_port}", PATIENCE_SECONDS) as client:
             topics = array([string(name) + int32(1) + int16(1) + array([]) + array([])])
-            response = client.call(request(CREATE_TOPICS, 2, topics + int32(PATIENCE_SECONDS * 1000) + b"\0"))
-        assert response[len(string(name)) + 8:][:2] == int16(0), "CreateTopics has failed"
+            response = exchange(client, CREATE_TOPICS, topics + int32(PATIENCE_SECONDS * 1000) + b"\0")
+        assert not errors_in(response), "CreateTopics has failed"
 
     def append(self, letters: str) -> None:
         for letter in letters:
@@ -130,5 +132,5 @@ def produce(broker: str, letters: str) -> int:
     """Appends one batch, and returns the error code."""
     topics = array([string(TOPIC) + array([int32(0) + data(batch(0, letters))])])
     with WireClient(broker, PATIENCE_SECONDS) as client:
-        response = client.call(request(PRODUCE, 3, int16(-1) + int16(-1) + int32(PATIENCE_SECONDS * 1000) + topics))
-    return int.from_bytes(response[len(string(TOPIC)) + 12:][:2], "big")
+        response = exchange(client, PRODUCE, int16(-1) + int16(-1) + int32(PATIENCE_SECONDS * 1000) + topics, version=3)
+    return partitions_of(response)[0]["error"]

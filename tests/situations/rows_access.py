@@ -7,7 +7,7 @@ from tests.situations.clusters import TOPIC
 from tests.situations.rows_identity import KEEPS_NOTHING
 from tests.situations.rows_waiting import all_wait, interrupt
 from tests.situations.table import COLUMNS, HEALTHY, Cell, NotApplicable, all_continue, only, row, slow
-from tests.support.messages import FETCH, METADATA
+from tests.support.api_keys import FETCH, METADATA
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
 
 

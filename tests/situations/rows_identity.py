@@ -3,8 +3,9 @@
 from dataclasses import replace
 
 from tests.situations.table import Cell, Entry, NotApplicable, all_continue, only, row, slow
+from tests.support.api_keys import METADATA, OFFSET_FOR_LEADER_EPOCH
 from tests.support.letter_logs import log
-from tests.support.messages import EPOCH_END, METADATA, partitions_of
+from tests.support.messages import partitions_of
 from tests.support.troubles import (
     CLUSTER_AUTHORIZATION_FAILED,
     NOT_LEADER,
@@ -125,7 +126,7 @@ def unclean_election_without_epoch_request(scene):
 
 @row(2, LOST_WITHOUT_EPOCHS)
 def unclean_election_without_permission_for_epochs(scene):
-    scene.apply(refuse(CLUSTER_AUTHORIZATION_FAILED, EPOCH_END))
+    scene.apply(refuse(CLUSTER_AUTHORIZATION_FAILED, OFFSET_FOR_LEADER_EPOCH))
     scene.copy(release="2.4")
     scene.source.serve(AFTER_ELECTION)
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 from tests.situations.commands import Backup, Verify
 from tests.situations.rows_waiting import all_wait
 from tests.situations.table import FALSE_ALARM, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
+from tests.support.api_keys import FETCH, LIST_OFFSETS
 from tests.support.letter_logs import log
-from tests.support.messages import FETCH, LIST_OFFSETS
 from tests.support.troubles import UNKNOWN_SERVER_ERROR, compact_away, for_requests, need_time_to_read, refuse, withhold_records
 
 WITHHELD = "orders-0: .*sends no records from offset"

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from tests.situations.table import FALSE_ALARM, Cell, all_continue, row, slow
-from tests.support.messages import FETCH
+from tests.support.api_keys import FETCH
 from tests.support.troubles import (
     OFFSET_OUT_OF_RANGE,
     POLICY_VIOLATION,

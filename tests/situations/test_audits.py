@@ -7,8 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.situations.clusters import Cluster, Workspace
 from tests.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow
+from tests.support.api_keys import FETCH, LIST_OFFSETS
 from tests.support.letter_logs import log
-from tests.support.messages import FETCH, LIST_OFFSETS
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR, compact_away, refuse, withhold_records
 

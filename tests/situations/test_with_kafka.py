@@ -6,9 +6,9 @@ from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.situations.clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
 from tests.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
 from tests.situations.runner import TableTestCase
-from tests.support.kafka_wire import CREATE_TOPICS, WireClient, array, int8, int16, int32, request, string
+from tests.support.api_keys import CREATE_TOPICS, DESCRIBE_CONFIGS
+from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.letter_logs import letters_in, log
-from tests.support.messages import DESCRIBE_SETTINGS
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED
 
@@ -45,7 +45,7 @@ class WithKafkaTest(TableTestCase):
         source = Cluster(workspace, "source")
         source.serve(log("abc"))
         source.create_topic("other")  # whose copy keeps two replicas
-        source.proxy.rules = {DESCRIBE_SETTINGS: refuse_settings}
+        source.proxy.rules = {DESCRIBE_CONFIGS: refuse_settings}
         link = self.make_link(workspace, source.address)
         link.topics = "o.*"
         run = link.start()

@@ -7,7 +7,7 @@ add a row: nothing else needs to change.
 import typing
 import zlib
 
-from tests.support.kafka_wire import (
+from tests.support.api_keys import (
     ALTER_CONFIGS,
     CREATE_TOPICS,
     DESCRIBE_CONFIGS,
@@ -19,17 +19,8 @@ from tests.support.kafka_wire import (
     PRODUCE,
     SASL_AUTHENTICATE,
     SASL_HANDSHAKE,
-    array,
-    crc32c,
-    data,
-    int8,
-    int16,
-    int32,
-    int64,
-    request,
-    string,
-    varint,
 )
+from tests.support.kafka_wire import array, crc32c, data, int8, int16, int32, int64, request, string, varint
 
 USER, PASSWORD = "alice", "secret of alice"
 

@@ -2,16 +2,16 @@
 
 import subprocess
 
+from tests.support.api_keys import DELETE_RECORDS
 from tests.support.client import EARLIEST, Client
-from tests.support.kafka_wire import WireClient, array, int32, int64, request, string
+from tests.support.exchange import one_partition
+from tests.support.kafka_wire import int32, int64
 from tests.support.program_runs import (
     EXIT_DONE,
     ProgramTestCase,
     program,
 )
 
-OFFSET_COMMIT, DELETE_RECORDS = 8, 21
-OFFSET_FETCH = 9
 DAMAGES = {"lost": lambda path: path.unlink(),
            "cut": lambda path: path.write_bytes(path.read_bytes()[:100]),
            "changed": lambda path: path.write_bytes(path.read_bytes()[:200] + b"#" + path.read_bytes()[201:])}
@@ -34,16 +34,11 @@ class LeaderBackupTestCase(ProgramTestCase):
         subprocess.run([program(), "produce", "--bootstrap-server", self.address, "--topic", topic], input="\n".join(lines) + "\n", text=True,
                        check=True, capture_output=True)
 
-    def call(self, api, version, body):
-        with WireClient(self.address) as client:
-            client.call(request(api, version, body))
-
     def delete_records(self, topic, before):
-        self.call(DELETE_RECORDS, 1, array([string(topic) + array([int32(0) + int64(before)])]) + int32(5000))
+        Client(self.address).call_once(DELETE_RECORDS, one_partition(topic, 0, int64(before)) + int32(5000))
 
     def commit(self, group, topic, offset):
-        partitions = array([int32(0) + int64(offset) + string("note")])
-        self.call(OFFSET_COMMIT, 2, string(group) + int32(-1) + string("") + int64(-1) + array([string(topic) + partitions]))
+        Client(self.address).commit(group, topic, 0, offset, "note")
 
     def backup_args(self, *extra):
         return ["backup", "--bootstrap-server", self.address, "--to", self.location, "--format", "json", *extra]
@@ -76,10 +71,7 @@ class RestoreTestCase(LeaderBackupTestCase):
         return run.stdout.splitlines()
 
     def committed(self, group, topic):
-        with WireClient(self.address) as client:
-            response = client.call(request(OFFSET_FETCH, 1, string(group) + array([string(topic) + array([int32(0)])])))
-        at = response.index(topic.encode()) + len(topic) + 8
-        return int.from_bytes(response[at:at + 8], "big", signed=True)
+        return Client(self.address).group_offsets(group).get((topic, 0), -1)
 
     def back_up_three_days(self):
         """Returns the object of each day."""

@@ -8,21 +8,18 @@ import time
 import zlib
 from collections.abc import Iterator
 
-from tests.support.kafka_wire import crc32c, data, int8, int16, int32, int64, varint
+from tests.support.kafka_wire import crc32c, data, int8, int32, int64
 from tests.support.messages import read_unsigned
+from tests.support.record_batches import GZIP, TRANSACTIONAL, batch_at
 
 TIMESTAMP = int(time.time() - 60) * 1000  # of all records
-GZIP, TRANSACTIONAL = 0x01, 0x10  # attributes
 PRODUCER = 7  # of transactions
 HEADER_BYTES = 61
 
 
 def batch(offset: int, letters: str, epoch: int = 0, in_transaction: bool = False) -> bytes:
-    records = [int8(0) + varint(0) + varint(delta) + 2 * (varint(1) + letter.encode()) + varint(0) for delta, letter in enumerate(letters)]
-    producer = int64(PRODUCER) + int16(0) + int32(0) if in_transaction else int64(-1) + int16(-1) + int32(-1)
-    content = int16(TRANSACTIONAL if in_transaction else 0) + int32(len(letters) - 1) + 2 * int64(TIMESTAMP) + producer + int32(len(letters))
-    content += b"".join(varint(len(record)) + record for record in records)
-    return int64(offset) + data(int32(epoch) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
+    producer, attributes = ((PRODUCER, 0, 0), TRANSACTIONAL) if in_transaction else (None, 0)
+    return batch_at(TIMESTAMP, [(letter.encode(), letter.encode()) for letter in letters], offset, epoch, producer, attributes)
 
 
 def log(letters: str, epoch: int = 0) -> bytes:

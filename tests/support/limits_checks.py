@@ -7,8 +7,9 @@ import pathlib
 import re
 import time
 
+from tests.support.api_keys import METADATA
 from tests.support.costly_requests import COSTLY, PASSWORD, USER
-from tests.support.kafka_wire import METADATA, WireClient, array, int32, request, string
+from tests.support.kafka_wire import WireClient, array, int32, request, string
 
 RESPONSE_CPU_SECONDS = 1
 MEMORY_MB = 256

@@ -1,4 +1,4 @@
-"""Decodes the few messages that a proxy changes into dictionaries, and encodes them again.
+"""Decodes the messages that the client reads or a proxy changes into dictionaries, and encodes them again.
 
 A layout is a list of (name, type), or (name, type, first version[, last version]). A type is a format of `struct`, TEXT, BYTES,
 a layout for a list of structures, or (type,) for a list of values."""
@@ -7,16 +7,32 @@ import io
 import struct
 from typing import Any
 
-PRODUCE, FETCH, LIST_OFFSETS, METADATA, SASL_HANDSHAKE, API_VERSIONS, EPOCH_END, SASL_AUTHENTICATE = 0, 1, 2, 3, 17, 18, 23, 36
-LIST_GROUPS, CREATE_TOPICS, DESCRIBE_SETTINGS, CHANGE_SETTINGS = 16, 19, 32, 44
-OFFSET_FETCH, REPLACE_SETTINGS, LOG_DIRS, ADD_PARTITIONS = 9, 33, 35, 37
+from tests.support.api_keys import (
+    ALTER_CONFIGS,
+    API_VERSIONS,
+    CREATE_PARTITIONS,
+    CREATE_TOPICS,
+    DESCRIBE_CONFIGS,
+    FETCH,
+    INCREMENTAL_ALTER_CONFIGS,
+    LIST_GROUPS,
+    LIST_OFFSETS,
+    METADATA,
+    OFFSET_FETCH,
+    OFFSET_FOR_LEADER_EPOCH,
+    PRODUCE,
+    SASL_AUTHENTICATE,
+    SASL_HANDSHAKE,
+)
+
 TEXT, BYTES, UUID = "text", "bytes", "16s"
 Message = dict[str, Any]
 Layout = list[tuple[Any, ...]]
 
 # The layouts below describe the versions up to these.
-VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, EPOCH_END: 3, SASL_AUTHENTICATE: 1,
-                LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_SETTINGS: 2, CHANGE_SETTINGS: 0, REPLACE_SETTINGS: 1, ADD_PARTITIONS: 1, OFFSET_FETCH: 9}
+VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, OFFSET_FOR_LEADER_EPOCH: 3,
+                SASL_AUTHENTICATE: 1, LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_CONFIGS: 2, INCREMENTAL_ALTER_CONFIGS: 0, ALTER_CONFIGS: 1,
+                CREATE_PARTITIONS: 1, OFFSET_FETCH: 9}
 FLEXIBLE_FROM = {FETCH: 12, METADATA: 9, API_VERSIONS: 3, OFFSET_FETCH: 6}
 
 FETCHED_TOPIC: Layout = [("name", TEXT, 0, 12), ("id", UUID, 13)]
@@ -32,9 +48,9 @@ REQUESTS: dict[int, Layout] = {
     METADATA: [("topics", [("id", UUID, 10), ("name", TEXT)]), ("creates", "?", 4), ("cluster_rights", "?", 8, 10), ("topic_rights", "?", 8)],
     CREATE_TOPICS: [("topics", [("name", TEXT), ("partitions", "i"), ("replicas", "h"), ("assigned", [("index", "i"), ("brokers", ("i",))]),
                                 ("settings", [("name", TEXT), ("value", TEXT)])]), ("timeout_ms", "i"), ("only_checks", "?", 1)],
-    CHANGE_SETTINGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("operation", "b"), ("value", TEXT)])]),
-                      ("only_checks", "?")],
-    REPLACE_SETTINGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("value", TEXT)])]), ("only_checks", "?")],
+    INCREMENTAL_ALTER_CONFIGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("operation", "b"), ("value", TEXT)])]),
+                                ("only_checks", "?")],
+    ALTER_CONFIGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("value", TEXT)])]), ("only_checks", "?")],
     SASL_HANDSHAKE: [("mechanism", TEXT)],
     SASL_AUTHENTICATE: [("token", BYTES)],
 }
@@ -56,19 +72,19 @@ RESPONSES: dict[int, Layout] = {
                ("rights", "i", 8, 10)],
     LIST_GROUPS: [("throttle_ms", "i", 1), ("error", "h"), ("groups", [("name", TEXT), ("type", TEXT)])],
     CREATE_TOPICS: [("throttle_ms", "i", 2), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT, 1)])],
-    DESCRIBE_SETTINGS: [("throttle_ms", "i"), ("topics", [
+    DESCRIBE_CONFIGS: [("throttle_ms", "i"), ("topics", [
         ("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT),
         ("settings", [("name", TEXT), ("value", TEXT), ("is_read_only", "?"), ("source", "b"), ("is_sensitive", "?"),
                       ("synonyms", [("name", TEXT), ("value", TEXT), ("source", "b")], 1)])])],
-    CHANGE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
-    REPLACE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
-    ADD_PARTITIONS: [("throttle_ms", "i"), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT)])],
+    INCREMENTAL_ALTER_CONFIGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
+    ALTER_CONFIGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
+    CREATE_PARTITIONS: [("throttle_ms", "i"), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT)])],
     OFFSET_FETCH: [("throttle_ms", "i", 3), ("topics", COMMITTED_TOPIC, 0, 7), ("error", "h", 2, 7),
                    ("groups", [("name", TEXT), ("topics", COMMITTED_TOPIC), ("error", "h")], 8)],
     SASL_HANDSHAKE: [("error", "h"), ("mechanisms", (TEXT,))],
     API_VERSIONS: [("error", "h"), ("apis", [("key", "h"), ("min", "h"), ("max", "h")]), ("throttle_ms", "i", 1)],
-    EPOCH_END: [("throttle_ms", "i"),
-                ("topics", [("name", TEXT), ("partitions", [("error", "h"), ("index", "i"), ("epoch", "i"), ("offset", "q")])])],
+    OFFSET_FOR_LEADER_EPOCH: [("throttle_ms", "i"),
+                              ("topics", [("name", TEXT), ("partitions", [("error", "h"), ("index", "i"), ("epoch", "i"), ("offset", "q")])])],
     SASL_AUTHENTICATE: [("error", "h"), ("reason", TEXT), ("token", BYTES), ("lifetime_ms", "q", 1)],
 }
 

@@ -6,8 +6,9 @@ import struct
 import traceback
 from collections.abc import Callable
 
+from tests.support.api_keys import API_VERSIONS, FETCH, SASL_AUTHENTICATE, SASL_HANDSHAKE
 from tests.support.kafka_wire import array, data, int16
-from tests.support.messages import API_VERSIONS, FETCH, REQUESTS, RESPONSES, SASL_AUTHENTICATE, SASL_HANDSHAKE, VERSIONS_MAX, Codec, Message
+from tests.support.messages import REQUESTS, RESPONSES, VERSIONS_MAX, Codec, Message
 from tests.support.ports import free_port_range
 from tests.support.tcp_proxy import TcpProxy, shut_down
 

@@ -1,11 +1,10 @@
 """Two leaders with a topic and two groups, behind proxies that refuse one kind of request as an ACL would."""
 
+from tests.support.api_keys import DESCRIBE_GROUPS, DESCRIBE_LOG_DIRS, HEARTBEAT
 from tests.support.kafka_wire import int16
-from tests.support.messages import LOG_DIRS
 from tests.support.proxy import Proxy
 from tests.support.two_leaders import TwoLeadersTestCase
 
-JOIN_GROUP, HEARTBEAT, DESCRIBE_GROUPS = 11, 12, 15
 GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED = 30, 31
 
 
@@ -17,7 +16,7 @@ class RefusingProxy(Proxy):
         if int.from_bytes(frame[:2], "big") != self.refused:
             return response
         version = int.from_bytes(frame[2:4], "big")
-        if self.refused == LOG_DIRS:  # the error follows the header and the throttle time; then no log dirs, and no tags
+        if self.refused == DESCRIBE_LOG_DIRS:  # the error follows the header and the throttle time; then no log dirs, and no tags
             return response[:9] + (int16(CLUSTER_AUTHORIZATION_FAILED) if version >= 3 else b"") + b"\x01\x00"
         error_at = 9 if version >= (4 if self.refused == HEARTBEAT else 6) else 8
         if self.refused == DESCRIBE_GROUPS:  # the error of the first group, after the length of their list

@@ -4,14 +4,15 @@ import itertools
 import time
 from collections.abc import Callable
 
+from tests.support.api_keys import FETCH, LIST_OFFSETS, METADATA, OFFSET_FOR_LEADER_EPOCH, PRODUCE, SASL_AUTHENTICATE, SASL_HANDSHAKE
 from tests.support.letter_logs import batch, last_epoch, letters_of, old_message, split
-from tests.support.messages import EPOCH_END, FETCH, LIST_OFFSETS, METADATA, PRODUCE, SASL_AUTHENTICATE, SASL_HANDSHAKE, Message, partitions_of
+from tests.support.messages import Message, partitions_of
 from tests.support.proxy import Call, Rules
 
 UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC, LEADER_NOT_AVAILABLE, NOT_LEADER = -1, 1, 3, 5, 6
 COORDINATOR_LOADS = 14
 TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, POLICY_VIOLATION, SASL_AUTHENTICATION_FAILED = 29, 31, 44, 58
-READS = (FETCH, LIST_OFFSETS, EPOCH_END)
+READS = (FETCH, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH)
 NO_DATA = {"offset": -1, "epoch": -1, "time": -1, "high_watermark": -1, "last_stable": -1, "log_start": -1, "records": b""}
 REPLICA = 77  # a broker id
 
@@ -136,7 +137,7 @@ def list_replica(port: int) -> Rules:
 
 
 def act_as_replica(port: int) -> Rules:
-    return list_replica(port) | refuse(NOT_LEADER, LIST_OFFSETS, EPOCH_END)
+    return list_replica(port) | refuse(NOT_LEADER, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH)
 
 
 def prefer_replica() -> Rules:

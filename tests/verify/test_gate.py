@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 
-from tests.support.messages import DESCRIBE_SETTINGS, LIST_GROUPS, METADATA
+from tests.support.api_keys import DESCRIBE_CONFIGS, LIST_GROUPS, METADATA
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 from tests.support.troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC
@@ -277,7 +277,7 @@ class StoredGateTest(GateTestCase):
         self.assertEqual(self.findings(files, url(self.source), "--excuse", "settings:*"), {"partition:orders-0": "source-unknown"})
         self.source.set("orders", "cleanup.policy", "compact")
         self.assertEqual(self.findings(url(self.source), files), {})
-        self.source.proxy.lacks = {DESCRIBE_SETTINGS}
+        self.source.proxy.lacks = {DESCRIBE_CONFIGS}
         self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "copy-unknown"})
 
     def test_the_start_that_follow_excuses_is_no_loss(self):

@@ -3,8 +3,8 @@
 import collections
 import contextlib
 
+from tests.support.api_keys import FETCH
 from tests.support.counting_proxy import CountingProxy
-from tests.support.messages import FETCH
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 

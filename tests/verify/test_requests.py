@@ -7,8 +7,8 @@ import threading
 import time
 
 from tests.situations.clusters import Workspace
+from tests.support.api_keys import FETCH, LIST_OFFSETS
 from tests.support.letter_logs import batch, log
-from tests.support.messages import FETCH, LIST_OFFSETS
 from tests.support.program_runs import ProgramTestCase
 
 DIFFERENT = 4

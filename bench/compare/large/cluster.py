@@ -5,25 +5,11 @@ import itertools
 import struct
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from bench.compare.brokers import LIST_OFFSETS, LOCAL, PRODUCE_VERSION, TIMEOUT_MS
-from tests.support.kafka_wire import (
-    CREATE_TOPICS,
-    METADATA,
-    OFFSET_COMMIT,
-    OFFSET_FETCH,
-    PRODUCE,
-    WireClient,
-    array,
-    data,
-    int16,
-    int32,
-    int64,
-    request,
-    string,
-)
+from bench.compare.brokers import LOCAL, PRODUCE_VERSION, TIMEOUT_MS
+from tests.support.api_keys import CREATE_TOPICS, LIST_GROUPS, LIST_OFFSETS, METADATA, OFFSET_COMMIT, OFFSET_FETCH, PRODUCE
+from tests.support.kafka_wire import WireClient, array, data, int16, int32, int64, request, string
 from tests.support.program_runs import wait_until
 
-LIST_GROUPS = 16
 PATIENCE_SECONDS = 120
 PRODUCE_BYTES_MAX = 4_000_000
 CREATED_AT_ONCE = 2000  # partitions; Kafka's controller refuses 10,000

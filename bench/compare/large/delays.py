@@ -10,10 +10,11 @@ from collections.abc import Callable, Iterator, Sequence
 
 from bench.compare.json_batches import encode_batch, encode_record
 from bench.compare.large.cluster import PATIENCE_SECONDS, Cluster, Partition, Response, by_topic, produce_request
+from tests.support.api_keys import FETCH
 from tests.support.kafka_wire import WireClient, int8, int32, int64, request
 from tests.support.log_files import BATCH_HEADER, batches, last_offset
 
-FETCH, FETCH_WAIT_MS, FETCH_BYTES_MAX = 1, 500, 8 << 20
+FETCH_WAIT_MS, FETCH_BYTES_MAX = 500, 8 << 20
 RECORD_BYTES = 200
 STAMP = re.compile(rb"sent at (\d+\.\d+)")
 QUIET_PAUSE_SECONDS = (0.05, 0.15)  # random, so that no timer of the copier is in step with the records
