@@ -8,7 +8,7 @@ import time
 import unittest.mock
 import urllib.request
 
-from tests.sabotage.sites import ObjectRequest, ObjectStore
+from tests.sabotage.object_store import ObjectRequest, ObjectStore
 from tests.support.client import Client
 from tests.support.leader_backups import DAMAGES, RestoreTestCase, numbered
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until

@@ -15,7 +15,7 @@ from tests.backup.s3_server import S3Server
 from tests.chaos.watch import Broken
 from tests.sabotage import reader
 from tests.sabotage.jobs import has_flag
-from tests.sabotage.sites import ObjectRequest, ObjectStore
+from tests.sabotage.object_store import ObjectRequest, ObjectStore
 from tests.situations.clusters import Workspace
 from tests.support import sealed_backup
 

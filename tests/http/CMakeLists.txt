@@ -1,2 +1,2 @@
-# --http and other subcommands with embedded leaders, and the page in Chromium.
-slipstream_python_test(http 120 LABELS all)
+# --http, progress and log lines with embedded leaders, and the page in Chromium.
+slipstream_python_test(http 90 LABELS all)

@@ -14,7 +14,7 @@ slipstream_python_test(mirror_rebalance 30 MODULES test_rebalance)
 slipstream_python_test(start_requests 10 MODULES test_start_requests LABELS all)
 slipstream_python_test(mirror_groups 20 MODULES test_group_costs test_group_patterns)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)
-slipstream_python_test(mirror_direction 40 MODULES test_direction test_left_out)
+slipstream_python_test(mirror_direction 40 MODULES test_direction test_left_out test_failures)
 slipstream_python_test(copy_threads 15 MODULES test_threads)
 # The rules of a copy also hold where another thread moves its records.
 slipstream_python_test(mirror_on_threads 40 MODULES test_emptied test_repair_keys test_changed_source LABELS all

@@ -8,8 +8,8 @@ import subprocess
 import sys
 
 from tests.sabotage.copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy, SharedCopy
+from tests.sabotage.object_store import ObjectStore
 from tests.sabotage.reader import FOREVER, Contents
-from tests.sabotage.sites import ObjectStore
 from tests.sabotage.workload import DAY_MS, HOUR_MS
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DIVERGENCE, ROOT, Slipstream, program

@@ -1,7 +1,5 @@
-"""`verify --complete` for each pair of sides, and what plain `verify` says about records that it cannot compare."""
+"""`verify --complete` for each pair of sides."""
 
-import json
-import os
 import re
 import shutil
 
@@ -9,11 +7,7 @@ from tests.support.api_keys import DESCRIBE_CONFIGS, LIST_GROUPS, METADATA
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 from tests.support.troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC
-from tests.support.two_leaders import TwoLeadersTestCase
-
-
-def url(cluster):
-    return f"kafka://{cluster.proxy.address}/.*"
+from tests.verify.gates import GateTestCase, url
 
 
 def forbid_orders(call):
@@ -31,38 +25,6 @@ def forbid_unknown_topics(call):
         if topic["error"] == UNKNOWN_TOPIC:
             topic["error"] = TOPIC_AUTHORIZATION_FAILED
     return response
-
-
-class GateTestCase(TwoLeadersTestCase):
-    def setUp(self):
-        super().setUp()
-        self.home = self.work / self._testMethodName
-        self.source.create("quiet")
-        for first in 0, 5:
-            self.source.produce("orders", 0, range(first, first + 5))
-        self.source.commit("billing", "orders", 0, 4)
-
-    def findings(self, a, b, *flags):
-        """Returns the causes of the items that fail. The exit code and the last line must agree with them."""
-        run = self.start("verify", "--complete", a, b, "--format", "json", *flags)
-        code = run.wait()
-        failing = {item["item"]: item["cause"] for item in self.lines(run, "item") if item["fails"]}
-        last = json.loads(run.stdout.splitlines()[-1])
-        self.assertEqual((code, last["type"], last["complete"]), (EXIT_DIVERGENCE if failing else EXIT_DONE, "audit", not failing), str(run))
-        return failing
-
-    def screen(self, *words):
-        return self.check(EXIT_DIVERGENCE, "verify", "--complete", *words).stdout
-
-    def replace_newest(self, name, size):
-        """The side crashes, keeps `size` bytes of orders-0, and gets five other records."""
-        getattr(self, name).run.kill()
-        os.truncate(self.segment(name), size)
-        setattr(self, name, self.new_cluster(name))
-        getattr(self, name).put("orders", 0, [("key", "other")] * 5)
-
-    def segment(self, name):
-        return getattr(self, name).log_dir / "orders-0" / f"{0:020}.log"
 
 
 class ClustersGateTest(GateTestCase):
@@ -436,34 +398,3 @@ class OtherBackupTest(GateTestCase):
         self.target.delete_records("orders", 0, 3)
         for flags in (), ("--apply-retention",):
             self.assertNotIn("orders", self.check(EXIT_DONE, "restore", self.home / "quiet", "--target", self.target.proxy.address, *flags).stderr)
-
-
-class UncomparedRecordsTest(GateTestCase):
-    def verify(self, expected, *flags):
-        return self.check(expected, "verify", "--records", url(self.source), url(self.target), *flags)
-
-    def test_a_later_start_is_counted_and_an_emptied_copy_fails(self):
-        self.source.set("orders", "retention.ms", -1)
-        self.mirror()
-        self.target.delete_records("orders", 0, 7)
-        self.assertIn("not compared: 7 records in 1 partition that only A still has; orders-0 has 7, from offset 0 on", self.verify(EXIT_DONE).stdout)
-        self.target.delete_records("orders", 0, 10)
-        self.assertIn("A has 10 records, B has none of them", self.verify(EXIT_DIVERGENCE).stderr)
-        self.assertIn(": disjoint", self.verify(EXIT_DONE, "--excuse", "partition:orders-0").stdout)
-        self.target.set("orders", "retention.ms", 1)
-        self.assertIn(": disjoint", self.verify(EXIT_DONE).stdout)
-
-    def test_records_that_were_never_copied_are_only_behind(self):
-        self.source.set("orders", "retention.ms", -1)
-        self.mirror()
-        self.source.produce("orders", 0, range(10, 12))
-        for cluster in self.source, self.target:
-            cluster.delete_records("orders", 0, 10)
-        self.assertIn(": behind", self.verify(EXIT_DONE).stdout)
-
-    def test_groups_are_named_but_a_lag_fails_only_with_a_limit(self):
-        self.mirror("--group", ".*")
-        self.assertIn("proven   1 group\n", self.verify(EXIT_DONE, "--group", "billing").stdout)
-        self.source.commit("billing", "orders", 0, 6)
-        self.assertIn("behind   group billing", self.verify(EXIT_DONE, "--group", "billing").stdout)
-        self.verify(EXIT_DIVERGENCE, "--group", "billing", "--max-lag", "1")

@@ -1,0 +1,2 @@
+# `produce` with an embedded leader.
+slipstream_python_test(produce 2)
