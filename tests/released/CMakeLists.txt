@@ -1,2 +1,8 @@
 # What earlier releases offered and stored still works.
-slipstream_python_test(released 45)
+file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
+list(TRANSFORM modules REPLACE "\\.py$" "")
+
+set(with_library test_c_interface)  # plain scripts/test builds only the program for its tests in Python
+list(REMOVE_ITEM modules ${with_library})
+slipstream_python_test(released 40 MODULES ${modules})
+slipstream_python_test(released_library 5 MODULES ${with_library} LABELS all)

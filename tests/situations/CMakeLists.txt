@@ -1,6 +1,6 @@
 # The table of situations: see README.md.
-slipstream_python_test(situations 60 MODULES test_table)
-slipstream_python_test(situations_audits 50 MODULES test_audits)
+slipstream_python_test(situations 60 MODULES test_table LABELS all)
+slipstream_python_test(situations_audits 50 MODULES test_audits LABELS all)
 slipstream_python_test(kafka_situations 130 MODULES test_with_kafka LABELS kafka all ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.1.0)
 
 add_executable(print_deliveries print_deliveries.cc)
