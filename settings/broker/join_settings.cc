@@ -344,7 +344,7 @@ void NoticeSettingsOfUnknownListeners(const Written& written, JoinSettings& sett
                                               name == absl::AsciiStrToLower(name) ? "" : "; write it in lower case"));
 }
 
-absl::StatusOr<MemberMode> ReadMode(const std::string& text) {
+absl::StatusOr<MemberMode> ReadMemberMode(const std::string& text) {
   if (text == "passive") return MemberMode::kPassive;
   if (text == "standby") return MemberMode::kStandby;
   if (text == "member") return MemberMode::kMember;
@@ -400,7 +400,7 @@ absl::Status Check(const Written& written, JoinSettings& settings) {
 
 // `table`: that of `settings` and `written`, to which it applies the flags.
 absl::Status Read(const JoinFlags& flags, PropertyTable& table, Written& written, JoinSettings& settings) {
-  SLIP_ASSIGN_OR_RETURN(settings.member.mode, ReadMode(flags.mode));
+  SLIP_ASSIGN_OR_RETURN(settings.member.mode, ReadMemberMode(flags.mode));
   SLIP_RETURN_IF_ERROR(RefuseSecretFlags(flags.properties));
   SLIP_RETURN_IF_ERROR(table.ApplyFile(flags.config));
   SLIP_RETURN_IF_ERROR(table.ApplyFlags(flags.properties));

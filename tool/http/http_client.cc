@@ -17,8 +17,8 @@ namespace {
 
 constexpr uint64_t kResponseBytesMax = 1 << 30;
 
-asio::awaitable<boost::system::error_code> Exchange(Endpoint server, std::string path, std::string json,
-                                                    std::chrono::milliseconds time_max, HttpResponse& response) {
+asio::awaitable<boost::system::error_code> SendAndReceive(Endpoint server, std::string path, std::string json,
+                                                          std::chrono::milliseconds time_max, HttpResponse& response) {
   namespace http = boost::beast::http;
   const auto executor = co_await asio::this_coro::executor;
   asio::ip::tcp::resolver resolver(executor);
@@ -51,7 +51,7 @@ absl::StatusOr<HttpResponse> CallHttp(const Endpoint& server, const std::string&
                                       std::chrono::milliseconds time_max) {
   asio::io_context io(1);
   HttpResponse response;
-  const boost::system::error_code error = RunMain(io, Exchange(server, path, json, time_max, response));
+  const boost::system::error_code error = RunMain(io, SendAndReceive(server, path, json, time_max, response));
   if (!error) return response;
   const std::string why = error == boost::beast::error::timeout
                               ? absl::StrCat("no response within ", time_max.count() / 1000, " s")

@@ -31,41 +31,49 @@ TEST_P(PlanTruncationTest, Ft14_DecisionTable) {
   EXPECT_EQ(PlanTruncation(c.leader, *epochs, c.fallback, c.log_end), c.expected);
 }
 
-constexpr EpochEndOffset End(int32_t epoch, int64_t offset) { return {LeaderEpoch{epoch}, Offset{offset}}; }
+constexpr EpochEndOffset EpochEnd(int32_t epoch, int64_t offset) { return {LeaderEpoch{epoch}, Offset{offset}}; }
 EpochStart Start(int32_t epoch, int64_t offset) { return {LeaderEpoch{epoch}, Offset{offset}}; }
 
 INSTANTIATE_TEST_SUITE_P(
     Table, PlanTruncationTest,
     ::testing::Values(
         TruncationCase{
-            "Row1_LeaderCannotTell", End(-1, -1), {Start(5, 0)}, Offset{77}, Offset{200}, {Offset{77}, true}},
+            "Row1_LeaderCannotTell", EpochEnd(-1, -1), {Start(5, 0)}, Offset{77}, Offset{200}, {Offset{77}, true}},
+        TruncationCase{"Row2_OldLeaderGivesNoEpoch",
+                       EpochEnd(-1, 156),
+                       {Start(5, 0)},
+                       Offset{0},
+                       Offset{200},
+                       {Offset{156}, true}},
         TruncationCase{
-            "Row2_OldLeaderGivesNoEpoch", End(-1, 156), {Start(5, 0)}, Offset{0}, Offset{200}, {Offset{156}, true}},
-        TruncationCase{
-            "Row2_OldLeaderIsLonger", End(-1, 300), {Start(5, 0)}, Offset{0}, Offset{200}, {Offset{200}, true}},
+            "Row2_OldLeaderIsLonger", EpochEnd(-1, 300), {Start(5, 0)}, Offset{0}, Offset{200}, {Offset{200}, true}},
         TruncationCase{"Row3_SameEpochLeaderShorter",
-                       End(5, 156),
+                       EpochEnd(5, 156),
                        {Start(4, 0), Start(5, 120)},
                        Offset{0},
                        Offset{200},
                        {Offset{156}, true}},
         TruncationCase{"Row3_SameEpochWeAreShorter",
-                       End(4, 155),
+                       EpochEnd(4, 155),
                        {Start(4, 0), Start(5, 120)},
                        Offset{0},
                        Offset{200},
                        {Offset{120}, true}},
         TruncationCase{"Row4_EpochWeNeverSaw",
-                       End(4, 155),
+                       EpochEnd(4, 155),
                        {Start(3, 0), Start(5, 120)},
                        Offset{0},
                        Offset{200},
                        {Offset{120}, false}},
-        TruncationCase{
-            "Row4_ThenTheOlderEpochDecides", End(3, 101), {Start(3, 0)}, Offset{0}, Offset{120}, {Offset{101}, true}},
-        TruncationCase{"Row5_NoEpochSoOld", End(4, 202), {}, Offset{0}, Offset{200}, {Offset{200}, true}},
+        TruncationCase{"Row4_ThenTheOlderEpochDecides",
+                       EpochEnd(3, 101),
+                       {Start(3, 0)},
+                       Offset{0},
+                       Offset{120},
+                       {Offset{101}, true}},
+        TruncationCase{"Row5_NoEpochSoOld", EpochEnd(4, 202), {}, Offset{0}, Offset{200}, {Offset{200}, true}},
         TruncationCase{"Pf02_BothSkippedEpochs",
-                       End(6, 50),
+                       EpochEnd(6, 50),
                        {Start(2, 0), Start(5, 30), Start(9, 60)},
                        Offset{0},
                        Offset{90},

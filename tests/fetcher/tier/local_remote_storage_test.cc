@@ -13,13 +13,13 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-const TopicIdPartition kPartition{{"my-topic", 2}, Uuid{0x1234, 0x5678}};
+const TopicIdPartition kTieredPartition{{"my-topic", 2}, Uuid{0x1234, 0x5678}};
 const Uuid kFirst{1, 1}, kSecond{2, 2}, kOther{3, 3};
 
 class LocalRemoteStorageTest : public testing::Test {
  protected:
   std::filesystem::path Directory() const {
-    return dir_.path() / "kafka-tiered-storage" / ("my-topic-2-" + kPartition.topic_id.ToString());
+    return dir_.path() / "kafka-tiered-storage" / ("my-topic-2-" + kTieredPartition.topic_id.ToString());
   }
   void Write(const std::string& name, absl::string_view content) {
     const std::filesystem::path path = Directory() / name;
@@ -41,7 +41,7 @@ class LocalRemoteStorageTest : public testing::Test {
     for (const char* other : {".index", ".timeindex"}) Write(stem + other, "");
   }
   absl::StatusOr<RemoteSegment> Find(int32_t epoch, int64_t offset) {
-    return storage_.FindSegment(kPartition, LeaderEpoch{epoch}, Offset{offset});
+    return storage_.FindSegment(kTieredPartition, LeaderEpoch{epoch}, Offset{offset});
   }
   int64_t BaseOf(int32_t epoch, int64_t offset) {
     const absl::StatusOr<RemoteSegment> found = Find(epoch, offset);

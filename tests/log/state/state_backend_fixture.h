@@ -28,7 +28,7 @@ using Shape = std::tuple<Store, Around>;
 
 using Positions = ValueState<TopicPartition, Offset>;
 using Names = ListState<std::string, std::string>;
-using GroupOffsets = MapState<std::string, TopicPartition, Offset>;
+using OffsetsByGroup = MapState<std::string, TopicPartition, Offset>;
 
 inline const TopicPartition kA0{"a", 0}, kA1{"a", 1}, kB0{"b", 0};
 
@@ -62,7 +62,7 @@ class StateBackendFixture : public ::testing::TestWithParam<Shape> {
 
   Positions OpenPositions(StateOptions options = {}) { return *Positions::Open(*backend_, "positions", options); }
   Names OpenNames(StateOptions options = {}) { return *Names::Open(*backend_, "names", options); }
-  GroupOffsets OpenGroupOffsets() { return *GroupOffsets::Open(*backend_, "group-offsets"); }
+  OffsetsByGroup OpenGroupOffsets() { return *OffsetsByGroup::Open(*backend_, "group-offsets"); }
 
   static std::map<TopicPartition, Offset> All(const Positions& positions, absl::string_view name_space) {
     std::map<TopicPartition, Offset> all;
@@ -73,7 +73,7 @@ class StateBackendFixture : public ::testing::TestWithParam<Shape> {
     EXPECT_TRUE(status.ok()) << status;
     return all;
   }
-  static std::vector<std::pair<TopicPartition, Offset>> All(const GroupOffsets& offsets, absl::string_view name_space,
+  static std::vector<std::pair<TopicPartition, Offset>> All(const OffsetsByGroup& offsets, absl::string_view name_space,
                                                             const std::string& group) {
     std::vector<std::pair<TopicPartition, Offset>> all;
     const absl::Status status = offsets.ForEach(name_space, group, [&](const TopicPartition& tp, Offset offset) {

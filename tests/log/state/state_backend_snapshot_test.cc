@@ -21,7 +21,7 @@ INSTANTIATE_TEST_SUITE_P(All, StateBackendSnapshotTest, AllShapes(), ShapeName);
 TEST_P(StateBackendSnapshotTest, RestoreGivesExactlyTheSnapshot) {
   const Positions positions = OpenPositions();
   const Names names = OpenNames();
-  const GroupOffsets offsets = OpenGroupOffsets();
+  const OffsetsByGroup offsets = OpenGroupOffsets();
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(positions.Put("east", {"t", i}, Offset{i}).ok());
   ASSERT_TRUE(names.Replace("west", "g", {"x", "y"}).ok());
   ASSERT_TRUE(offsets.Put("east", "group", kA0, Offset{5}).ok());

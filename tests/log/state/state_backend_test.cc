@@ -69,7 +69,7 @@ TEST_P(StateBackendTest, AListIsAppendedToReplacedAndDeleted) {
 }
 
 TEST_P(StateBackendTest, AMapIsVisitedInTheOrderOfItsKeys) {
-  const GroupOffsets offsets = OpenGroupOffsets();
+  const OffsetsByGroup offsets = OpenGroupOffsets();
   const std::vector<TopicPartition> in_order{{"a", 0},   {"a", 2},  {"a", 10}, {"a", 256},
                                              {"a.b", 0}, {"aa", 0}, {"b", 1}};
   for (auto tp = in_order.rbegin(); tp != in_order.rend(); ++tp)
@@ -141,7 +141,7 @@ TEST_P(StateBackendTest, AScanEndsWithItsPrefixWhateverItsBytes) {
 TEST_P(StateBackendTest, ABatchTakesEffectOverAllStatesAtOnce) {
   const Positions positions = OpenPositions();
   const Names names = OpenNames();
-  const GroupOffsets offsets = OpenGroupOffsets();
+  const OffsetsByGroup offsets = OpenGroupOffsets();
   ASSERT_TRUE(positions.Put("east", kB0, Offset{1}).ok());
   ASSERT_TRUE(names.Append("east", "g", "old").ok());
 
