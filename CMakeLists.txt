@@ -11,16 +11,19 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 option(SLIPSTREAM_TESTS "Build the unit tests and benchmarks" ${PROJECT_IS_TOP_LEVEL})
-option(SLIPSTREAM_UNITY "Compile up to 40 files at a time: a whole build takes a fifth of the time" ON)
+option(SLIPSTREAM_UNITY "Compile the files of a folder together: a whole build takes a fraction of the time" ON)
+option(SLIPSTREAM_LEVELS "Optimize by folder, from -O2 to -Og, whatever the build type says" OFF)
 option(SLIPSTREAM_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(SLIPSTREAM_INSTALL "cmake --install also installs Slipstream, not only the project that contains it" ${PROJECT_IS_TOP_LEVEL})
 set(SLIPSTREAM_SANITIZE "" CACHE STRING "Value for -fsanitize=, empty for none")
 set(SLIPSTREAM_UNGROUPED "" CACHE STRING "Source files to compile one by one, so that a change of them builds quickly")
+set(SLIPSTREAM_EDITED "" CACHE STRING "Further such files, which scripts/build has seen edited")
 
 find_program(CCACHE ccache)
 if(CCACHE AND PROJECT_IS_TOP_LEVEL)
   # Precompiled headers carry time stamps; without these two ccache never hits.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+    CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
 endif()
 
 include(cmake/dependencies.cmake)
@@ -53,55 +56,9 @@ if(SLIPSTREAM_FUZZ)
   target_compile_options(slipstream_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# Puts the .cc files of a folder together, at most 40 to a generated file: most of a file's time goes into parsing headers and
-# instantiating their templates. Neighbours in the tree use the same ones, so each group is a run of the sorted paths. Files of
-# one folder therefore share an anonymous namespace: a name in it stands once per folder. Generated files name the sources
-# relative to the root, so that a compiler cache serves other clones too; CMake's own unity builds would not.
-function(slipstream_group_sources result name)
-  set(${result} ${ARGN} PARENT_SCOPE)
-  if(NOT SLIPSTREAM_UNITY)
-    return()
-  endif()
-  set(sources ${ARGN})
-  list(SORT sources)
-  list(LENGTH sources count)
-  math(EXPR groups "(${count} + 39) / 40")
-  set(index 0)
-  set(files)
-  foreach(source ${sources})
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    math(EXPR group "${index} * ${groups} / ${count}")
-    math(EXPR index "${index} + 1")
-    if(source IN_LIST SLIPSTREAM_UNGROUPED)
-      list(APPEND files ${PROJECT_SOURCE_DIR}/${source})
-    else()
-      string(APPEND content_${group} "#include \"${source}\"\n")
-    endif()
-  endforeach()
-  math(EXPR last "${groups} - 1")
-  foreach(group RANGE ${last})
-    set(file ${PROJECT_BINARY_DIR}/grouped/${name}_${group}.cc)
-    file(CONFIGURE OUTPUT ${file} CONTENT "${content_${group}}" @ONLY)
-    list(APPEND files ${file})
-  endforeach()
-  set(${result} ${files} PARENT_SCOPE)
-endfunction()
-
-function(slipstream_library name sources)
-  slipstream_group_sources(grouped ${name} ${sources})
-  add_library(slipstream_${name} STATIC ${grouped})
-  target_link_libraries(slipstream_${name} PUBLIC ${ARGN} PRIVATE $<BUILD_INTERFACE:slipstream_options>)
-  if(NOT name STREQUAL log)
-    slipstream_precompiled(slipstream_${name} slipstream_log)
-  endif()
-endfunction()
-
-# Lets a target use the precompiled headers of another one. Only g++ has them: clang-tidy reads the flags of clang, and builds nothing.
-function(slipstream_precompiled target from)
-  if(SLIPSTREAM_PRECOMPILE)
-    target_precompile_headers(${target} REUSE_FROM ${from})
-  endif()
-endfunction()
+set(third_party Threads::Threads absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::flat_hash_set
+  PkgConfig::URING PkgConfig::ISAL PkgConfig::ZSTD PkgConfig::LZ4 PkgConfig::ZLIB PkgConfig::SNAPPY OpenSSL::SSL OpenSSL::Crypto)
+include(cmake/compiling.cmake)
 
 # One library per folder, which links only folders below it (scripts/check-includes has the order). The files in `parts` are libraries
 # of their own, so that a program can link them without their folder, or the folder without them.
@@ -121,34 +78,10 @@ set(description_sources ${PROJECT_SOURCE_DIR}/backup/source_describer.cc ${PROJE
 file(GLOB command_settings_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/settings/*/*.cc)  # they need kraft/ and mirror/
 set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${c_sources} ${elections_sources} ${description_sources})
 
-set(SLIPSTREAM_PRECOMPILE OFF)
-if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  set(SLIPSTREAM_PRECOMPILE ON)
-  # With a larger heap g++ rarely collects garbage. That saves about 7 % of its time, and takes up to 2 GiB for each job.
-  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
-  if(EXISTS /sys/fs/cgroup/memory.max)  # the limit of a container
-    file(STRINGS /sys/fs/cgroup/memory.max memory_bytes REGEX "^[0-9]+$")
-    if(memory_bytes)
-      math(EXPR memory_mib "${memory_bytes} >> 20")
-    endif()
-  endif()
-  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-  math(EXPR ample_mib "(${cores} + 2) * 4096")  # Ninja runs up to two more jobs than cores
-  if(memory_mib GREATER ample_mib)
-    target_compile_options(slipstream_options INTERFACE --param=ggc-min-heapsize=786432)
-  endif()
-endif()
-set(precompiled <algorithm> <chrono> <filesystem> <functional> <map> <memory> <optional> <random> <set> <string> <vector>
-  <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/status/statusor.h> <absl/strings/str_cat.h>
-  <absl/strings/str_join.h> <absl/strings/str_split.h> <absl/time/time.h> <boost/asio/as_tuple.hpp> <boost/asio/co_spawn.hpp>
-  <boost/asio/ip/tcp.hpp> <boost/asio/post.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>)
+# Ninja compiles targets in this order. The program's own groups are the largest: if they came last, the other cores would wait.
+slipstream_folder(tool slipstream_command_settings slipstream_audit slipstream_backup slipstream_link slipstream_controller fmt absl::time)
 
-set(third_party Threads::Threads absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::flat_hash_set
-  PkgConfig::URING PkgConfig::ISAL PkgConfig::ZSTD PkgConfig::LZ4 PkgConfig::ZLIB PkgConfig::SNAPPY OpenSSL::SSL OpenSSL::Crypto)
 slipstream_folder(log Boost::headers ${third_party})
-if(SLIPSTREAM_PRECOMPILE)
-  target_precompile_headers(slipstream_log PRIVATE ${precompiled})
-endif()
 # What our headers need of whoever includes them.
 target_compile_features(slipstream_log PUBLIC cxx_std_20)
 target_compile_options(slipstream_log PUBLIC $<$<CXX_COMPILER_ID:GNU>:-fcoroutines>)
@@ -162,8 +95,6 @@ if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|i.86)$")
   target_compile_definitions(slipstream_log PUBLIC BOOST_ASIO_HAS_THREAD_KEYWORD_EXTENSION=1)
 endif()
 
-# Ninja compiles targets in this order. The program's own groups are the largest: if they came last, the other cores would wait.
-slipstream_folder(tool slipstream_command_settings slipstream_audit slipstream_backup slipstream_link slipstream_controller fmt absl::time)
 slipstream_folder(throttle slipstream_log)
 slipstream_folder(session slipstream_log)
 slipstream_folder(fetcher slipstream_session slipstream_throttle PkgConfig::PCRE2)
@@ -187,6 +118,7 @@ slipstream_library(embed_records "${records_sources}" slipstream_log)
 foreach(library slipstream_embed slipstream_embed_replicas slipstream_embed_records)
   target_include_directories(${library} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 endforeach()
+slipstream_objects_by_level(engine_objects log throttle session fetcher broker)
 include(cmake/public_libraries.cmake)
 include(cmake/c_library.cmake)
 
@@ -205,7 +137,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})
 file(READ ${page} SLIPSTREAM_STATUS_PAGE)
 configure_file(tool/http/page.cc.in ${PROJECT_BINARY_DIR}/page.cc @ONLY)
 target_sources(slipstream_tool PRIVATE ${PROJECT_BINARY_DIR}/page.cc)
-add_executable(slipstream tool/main.cc)
+slipstream_objects_by_level(tool_objects mirror backup link audit kraft controller tool)
+add_executable(slipstream tool/main.cc ${engine_objects} ${tool_objects})
 target_link_libraries(slipstream PRIVATE slipstream_tool slipstream_options)
 include(GNUInstallDirs)
 set(not_by_default EXCLUDE_FROM_ALL)

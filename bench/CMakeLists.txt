@@ -9,7 +9,7 @@ function(slipstream_benchmarks folder cost library)
   endif()
   slipstream_group_sources(grouped ${folder}_bench ${sources})
   add_executable(${folder}_bench ${grouped} ${ARGN})
-  slipstream_precompiled(${folder}_bench slipstream_log)
+  slipstream_use_level(${folder}_bench O2)
   target_link_libraries(${folder}_bench PRIVATE ${library} slipstream_options benchmark::benchmark_main)
   # Every benchmark runs as a test, so that none of them rots. Sizes and arguments that would take long are left out.
   add_test(NAME ${folder}_bench_smoke

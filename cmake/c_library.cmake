@@ -5,9 +5,9 @@ set(c_abi 1)  # of the soname. It changes only if a program that is built today 
 slipstream_group_sources(grouped embed_c ${c_sources})
 add_library(slipstream_embed_c OBJECT ${grouped})
 target_link_libraries(slipstream_embed_c PRIVATE slipstream_embed slipstream_options)
-slipstream_precompiled(slipstream_embed_c slipstream_log)
+slipstream_use_level(slipstream_embed_c O1)
 
-add_library(slipstream_c SHARED $<TARGET_OBJECTS:slipstream_embed_c>)
+add_library(slipstream_c SHARED ${engine_objects} $<TARGET_OBJECTS:slipstream_embed_c>)
 add_library(slipstream::c ALIAS slipstream_c)
 set(symbols ${PROJECT_SOURCE_DIR}/cmake/slipstream.map)
 set_target_properties(slipstream_c PROPERTIES OUTPUT_NAME slipstream EXPORT_NAME c LINKER_LANGUAGE CXX

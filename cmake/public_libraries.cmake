@@ -28,7 +28,7 @@ function(slipstream_public_library name classes whole)
     endforeach()
   endforeach()
   add_custom_command(OUTPUT ${object}
-    COMMAND ${CMAKE_LINKER} -r --force-group-allocation -o ${object}.all
+    COMMAND ${CMAKE_LINKER} -r --force-group-allocation -o ${object}.all ${engine_objects}
       --whole-archive ${whole_archives} --no-whole-archive --start-group ${archives} --end-group
     # objcopy leaves symbols that are unique in a process as they are, unless they are weak.
     COMMAND sh -c "\"$0\" \"$1\" | sed -n 's/.* u //p' > \"$1.unique\"" ${CMAKE_NM} ${object}.all
@@ -36,7 +36,7 @@ function(slipstream_public_library name classes whole)
     COMMAND ${CMAKE_OBJCOPY} --wildcard ${shown} ${hidden} ${object}.all ${object}
     COMMAND ${CMAKE_COMMAND} -E rm ${object}.all ${object}.all.unique
     DEPENDS ${libraries}
-    COMMENT "Putting libslipstream_${name} together" VERBATIM)
+    COMMENT "Putting libslipstream_${name} together" COMMAND_EXPAND_LISTS VERBATIM)
 
   add_library(slipstream_${name} STATIC ${object})
   set_target_properties(slipstream_${name} PROPERTIES LINKER_LANGUAGE CXX EXPORT_NAME ${name})

@@ -53,7 +53,8 @@ def clean_commit() -> str:
 def build_as_release() -> dict[str, str]:
     """Returns the variables that make the runs use this build."""
     folder = WORK / "program"
-    subprocess.run(["cmake", "--preset", "release", "-B", folder, f"-DCMAKE_CXX_FLAGS_RELEASE={RELEASE_FLAGS}", "-DSLIPSTREAM_TESTS=ON"],
+    subprocess.run(["cmake", "--preset", "release", "-B", folder, f"-DCMAKE_CXX_FLAGS_RELEASE={RELEASE_FLAGS}", "-DSLIPSTREAM_TESTS=ON",
+                    "-DSLIPSTREAM_LEVELS=OFF"],
                    cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
     subprocess.run(["cmake", "--build", folder, "--target", "slipstream", "bare_copy"], check=True, stdout=sys.stderr)
     return {"SLIPSTREAM": str(folder / "slipstream"), "COMPARE_BARE_COPY": str(folder / "bare_copy")}

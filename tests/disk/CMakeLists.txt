@@ -2,7 +2,7 @@
 # a time. Without root or loop devices they are reported as skipped, with the reason.
 add_executable(durable_writer durable_writer.cc)
 target_link_libraries(durable_writer PRIVATE slipstream_log slipstream_options)
-slipstream_precompiled(durable_writer slipstream_log)
+slipstream_use_level(durable_writer O1)
 
 file(GLOB disk_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
 foreach(file ${disk_tests})

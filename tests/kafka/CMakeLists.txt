@@ -15,7 +15,7 @@ endfunction()
 
 # Plain scripts/test runs this one: a test for each main command.
 slipstream_kafka_test(quick 4.4.0 150)
-set_tests_properties(kafka_quick PROPERTIES LABELS kafka)
+slipstream_label_test(kafka_quick kafka slipstream kafka)
 
 # Clusters of `lead` with Kafka's clients.
 slipstream_kafka_test(cluster 4.1.0 120)

@@ -8,7 +8,7 @@ endfunction()
 function(slipstream_simulator_program program main library)
   add_executable(${program} ${main})
   target_link_libraries(${program} PRIVATE ${library})
-  slipstream_precompiled(${program} slipstream_log)
+  slipstream_use_level(${program} O1)
 endfunction()
 
 slipstream_simulator(sim ${CMAKE_CURRENT_SOURCE_DIR} slipstream_test_support)

@@ -4,7 +4,7 @@ function(slipstream_add_suite suite seconds)  # then further arguments of the ru
   string(REPLACE - _ name suite_${suite})
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B -m tests.suites ${suite} ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
-    LABELS "kafka;all"
+    LABELS "kafka;all;tests/suites"
     COST ${seconds}
     ENVIRONMENT "SLIPSTREAM=$<TARGET_FILE:slipstream>"
     TIMEOUT 1500)  # the first run has to compile the suite too

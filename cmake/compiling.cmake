@@ -1,0 +1,186 @@
+# How sources become objects: which files are compiled together, at which level, and with which precompiled headers.
+# scripts/README.md has the measurements behind these choices.
+
+# With SLIPSTREAM_LEVELS a file gets the level of the first pattern that matches its path.
+set(level_rules
+  # Administration and logins in the engine.
+  O1 "^session/(admin|http|login)/|^session/security/(cert|dist|ja|old|sasl|scram|sec)"
+  O2 "^session/wire/messages/(fetch|produce)[.]cc"
+  O1 "^session/wire/messages/"
+  # The path of records, from a socket to a log and back.
+  O2 "^(log|throttle|session|fetcher|broker)/"
+  # The parts of the program that handle each record, or each partition of a scrape.
+  Og "^tool/(console/.*_settings|verify/verify|verify/gate/|dump/dump_command)"
+  O1 "^tool/(console/|verify/|dump/|status/metrics_text|status/status_json)"
+  # Flags, settings and reports run once. With g++, -O0 compiles no faster than -Og: it emits three times the code.
+  Og "^(tool|settings)/"
+  O1 ".")
+
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+if(EXISTS /sys/fs/cgroup/memory.max)  # the limit of a container
+  file(STRINGS /sys/fs/cgroup/memory.max memory_bytes REGEX "^[0-9]+$")
+  if(memory_bytes)
+    math(EXPR memory_mib "${memory_bytes} >> 20")
+  endif()
+endif()
+math(EXPR memory_mib_per_core "${memory_mib} / ${cores}")
+set(ample_memory OFF)
+if(PROJECT_IS_TOP_LEVEL AND memory_mib_per_core GREATER 3500)
+  set(ample_memory ON)
+  # That is enough for one compiler on each core. Ninja would run up to two more.
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${cores})
+  set(CMAKE_JOB_POOL_COMPILE compilers)
+endif()
+
+# A whole folder in one group takes the least CPU time. Smaller groups need less memory, and keep more cores busy.
+set(group_files 40)
+if(ample_memory AND cores LESS_EQUAL 4 AND NOT SLIPSTREAM_SANITIZE)
+  set(group_files 200)
+endif()
+set(SLIPSTREAM_GROUP_FILES ${group_files} CACHE STRING "The most source files that are compiled together")
+
+# Only g++ gets precompiled headers: clang-tidy reads the flags of clang, and builds nothing.
+set(SLIPSTREAM_PRECOMPILE OFF)
+if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  set(SLIPSTREAM_PRECOMPILE ON)
+  set(CMAKE_PCH_PROLOGUE "")  # CMake would mark our headers as the system's, which hides their warnings
+  if(ample_memory)  # with a larger heap g++ rarely collects garbage, which saves about 7 % of its time
+    target_compile_options(slipstream_options INTERFACE --param=ggc-min-heapsize=786432)
+  endif()
+endif()
+
+# Puts .cc files together in generated files, because most of a file's time goes into headers and their templates. Neighbours in
+# the tree use the same ones, so each group is a run of the sorted paths. Files of one folder therefore share an anonymous
+# namespace: a name in it stands once per folder. Generated files name the sources relative to the root, so that a compiler cache
+# serves other clones too; CMake's own unity builds would not.
+function(slipstream_group_sources result name)
+  set(${result} ${ARGN} PARENT_SCOPE)
+  if(NOT SLIPSTREAM_UNITY)
+    return()
+  endif()
+
+  # The neighbours of an edited file get a group of their own. The next edit is probably one of them, and then rebuilds only that.
+  set(edited_directories ${SLIPSTREAM_EDITED})
+  list(TRANSFORM edited_directories REPLACE "/[^/]+$" "")
+
+  set(sources ${ARGN})
+  list(SORT sources)
+  list(LENGTH sources count)
+  math(EXPR runs "(${count} + ${SLIPSTREAM_GROUP_FILES} - 1) / ${SLIPSTREAM_GROUP_FILES}")
+  set(index 0)
+  set(groups "")
+  set(files "")
+  foreach(source ${sources})
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    cmake_path(GET source PARENT_PATH directory)
+    math(EXPR group "${index} * ${runs} / ${count}")
+    math(EXPR index "${index} + 1")
+    if(source IN_LIST SLIPSTREAM_UNGROUPED OR source IN_LIST SLIPSTREAM_EDITED)
+      list(APPEND files ${PROJECT_SOURCE_DIR}/${source})
+      continue()
+    endif()
+    if(directory IN_LIST edited_directories)
+      string(REPLACE / _ group ${group}/${directory})
+    endif()
+    list(APPEND groups ${group})
+    string(APPEND content_${group} "#include \"${source}\"\n")
+  endforeach()
+
+  list(REMOVE_DUPLICATES groups)
+  foreach(group ${groups})
+    set(file ${PROJECT_BINARY_DIR}/grouped/${name}_${group}.cc)
+    file(CONFIGURE OUTPUT ${file} CONTENT "${content_${group}}" @ONLY)
+    list(APPEND files ${file})
+  endforeach()
+  set(${result} ${files} PARENT_SCOPE)
+endfunction()
+
+# Declares a level: its flags, and the headers that are precompiled with them. Each level needs its own, because g++ stores the
+# level in a precompiled header.
+function(slipstream_declare_level level)
+  cmake_parse_arguments(PARSE_ARGV 1 level "" "" "FLAGS;HEADERS;LIBRARIES")
+  set_property(GLOBAL PROPERTY slipstream_flags_${level} ${level_FLAGS})
+  if(NOT SLIPSTREAM_PRECOMPILE)
+    return()
+  endif()
+  set(empty ${PROJECT_BINARY_DIR}/grouped/empty.cc)
+  file(CONFIGURE OUTPUT ${empty} CONTENT "")
+  add_library(slipstream_headers_${level} OBJECT EXCLUDE_FROM_ALL ${empty})
+  slipstream_compile_like(slipstream_headers_${level} slipstream_log)
+  target_link_libraries(slipstream_headers_${level} PRIVATE ${level_LIBRARIES})
+  target_compile_options(slipstream_headers_${level} PRIVATE ${level_FLAGS})
+  target_precompile_headers(slipstream_headers_${level} PRIVATE ${level_HEADERS})
+  # g++ recognizes a precompiled `#pragma once` header by its bytes, so ccache must not overlook a changed comment here.
+  set_property(TARGET slipstream_headers_${level} PROPERTY CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CMAKE_CXX_COMPILER_LAUNCHER})
+endfunction()
+
+# Compiles a target with the flags and the precompiled headers of a level.
+function(slipstream_use_level target level)
+  get_property(flags GLOBAL PROPERTY slipstream_flags_${level})
+  target_compile_options(${target} PRIVATE ${flags})
+  if(SLIPSTREAM_PRECOMPILE)
+    target_precompile_headers(${target} REUSE_FROM slipstream_headers_${level})
+  endif()
+endfunction()
+
+# Gives a target the include paths, macros and options of a library, without depending on it.
+function(slipstream_compile_like target library)
+  target_include_directories(${target} PRIVATE $<TARGET_PROPERTY:${library},INCLUDE_DIRECTORIES>)
+  target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${library},COMPILE_DEFINITIONS>)
+  target_compile_options(${target} PRIVATE $<TARGET_PROPERTY:${library},COMPILE_OPTIONS>)
+  target_link_libraries(${target} PRIVATE Boost::headers ${third_party})  # which marks their headers as the system's
+endfunction()
+
+function(slipstream_level_of result source)
+  cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set(rules ${level_rules})
+  while(rules)
+    list(POP_FRONT rules level pattern)
+    if(source MATCHES "${pattern}")
+      set(${result} ${level} PARENT_SCOPE)
+      return()
+    endif()
+  endwhile()
+endfunction()
+
+# Adds the static library slipstream_NAME, which links ARGN. Its objects of each level are the target slipstream_NAME_LEVEL.
+function(slipstream_library name sources)
+  add_library(slipstream_${name} STATIC)
+  target_link_libraries(slipstream_${name} PUBLIC ${ARGN} PRIVATE $<BUILD_INTERFACE:slipstream_options>)
+
+  foreach(source ${sources})
+    slipstream_level_of(level ${source})
+    list(APPEND sources_at_${level} ${source})
+  endforeach()
+  foreach(level O2 O1 Og)
+    if(sources_at_${level})
+      set(objects slipstream_${name}_${level})
+      slipstream_group_sources(grouped ${name}_${level} ${sources_at_${level}})
+      add_library(${objects} OBJECT ${grouped})
+      slipstream_compile_like(${objects} slipstream_${name})
+      slipstream_use_level(${objects} ${level})
+      target_sources(slipstream_${name} PRIVATE $<TARGET_OBJECTS:${objects}>)
+    endif()
+  endforeach()
+endfunction()
+
+# Sets `result` to the objects of the libraries ARGN, the most optimized first. The linker keeps the first copy of an inline function
+# or a template. In the usual order that is the caller's copy, and the path of records would run the code of a lower level.
+# Without SLIPSTREAM_LEVELS the order does not matter, and the result is empty.
+function(slipstream_objects_by_level result)
+  set(objects "")
+  foreach(level O2 O1 Og)
+    foreach(name ${ARGN})
+      if(SLIPSTREAM_LEVELS AND TARGET slipstream_${name}_${level})
+        list(APPEND objects $<TARGET_OBJECTS:slipstream_${name}_${level}>)
+      endif()
+    endforeach()
+  endforeach()
+  set(${result} ${objects} PARENT_SCOPE)
+endfunction()
+
+set(has_levels $<BOOL:${SLIPSTREAM_LEVELS}>)
+slipstream_declare_level(Og FLAGS $<${has_levels}:-Og> HEADERS <cmake/precompiled_engine.h>)
+slipstream_declare_level(O1 FLAGS $<${has_levels}:-O1> HEADERS <cmake/precompiled_engine.h>)
+slipstream_declare_level(O2 FLAGS $<${has_levels}:-O2> HEADERS <cmake/precompiled_base.h>)

@@ -1,0 +1,28 @@
+// Precompiled for the engine's own folders: other libraries, and our headers that most files include and few changes
+// touch. A file must still include what it uses, because only g++ gets precompiled headers.
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+#include <absl/time/time.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "log/asio.h"
+#include "log/log_directory.h"
+#include "log/record.h"
+#include "log/status.h"
+#include "log/task_group.h"
