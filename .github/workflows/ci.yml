@@ -18,14 +18,16 @@ jobs:
     timeout-minutes: 180
     container:
       image: debian:12
-      # For io_uring, which Docker blocks by default, and for the loop devices of the tests on failing disks.
-      options: --privileged
+      # --privileged: for io_uring, which Docker blocks by default, and for the tests' loop devices and network namespaces.
+      # --init: reaps the servers that the tests start in the background, as a real system does.
+      # --shm-size: the images of the failing disks are in /dev/shm, and do not fit into Docker's 64 MB.
+      options: --privileged --init --shm-size 2g
     defaults:
       run:
         shell: bash
     steps:
-      - name: Install git
-        run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
+      - name: Install git, and zstd for the cache
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # scripts/tidy examines the files of the last day's commits
@@ -33,6 +35,9 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      - uses: mamba-org/setup-micromamba@v2  # the tests install MinIO with it
+        with:
+          init-shell: none
       - name: Compiler cache, Kafka and Python tools
         uses: actions/cache@v4
         with:
@@ -42,6 +47,8 @@ jobs:
       - name: Run every check and test
         run: |
           git config --global --add safe.directory "$PWD"  # another user's, seen from the container
+          # One test has the address sanitizer of g++ 12, which does not start with the 32 random address bits of Ubuntu's kernel.
+          echo 28 > /proc/sys/vm/mmap_rnd_bits
           export XDG_CACHE_HOME=$PWD/build/cache CCACHE_MAXSIZE=2G
           .ci/run
       - name: Install the package in a fresh Debian
@@ -53,11 +60,14 @@ jobs:
     timeout-minutes: 90
     container:
       image: debian:13
-      options: --privileged
+      options: --privileged --init --shm-size 2g
     steps:
       - name: Install git
         run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2  # the tests install MinIO with it
+        with:
+          init-shell: none
       - run: git config --global --add safe.directory "$PWD" && scripts/test --unit
 
   ubuntu-24:

@@ -18,15 +18,21 @@ jobs:
         part: [asan, tsan, mutants, sabotage, endurance, chaos, dns, jobs, fuzz, soak, chart, release, demo]
     container:
       image: debian:12
-      # For io_uring, which Docker blocks by default, for the loop device of the soak run, and for the mounts in the tests of chart and release.
-      options: --privileged
+      # --privileged: for io_uring, which Docker blocks by default, the loop device of the soak run, and the mounts of chart and release.
+      # ci.yml explains the other two options.
+      options: --privileged --init --shm-size 2g
     defaults:
       run:
         shell: bash
     steps:
-      - name: Install git
-        run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
+      - name: Install git, and zstd for the cache
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
+      - if: matrix.part == 'dns' || matrix.part == 'soak'
+        uses: actions/setup-go@v5  # the newest franz-go needs a newer Go than Debian 12 has
+        with:
+          go-version: "1.26"
+          cache: false
       - if: matrix.part == 'chart' || matrix.part == 'release'
         uses: mamba-org/setup-micromamba@v2
         with:

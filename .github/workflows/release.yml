@@ -13,8 +13,9 @@ jobs:
     timeout-minutes: 180
     container:
       image: debian:12
-      # For io_uring, which Docker blocks by default, and for the mounts of the tests.
-      options: --privileged
+      # --privileged: for io_uring, which Docker blocks by default, and for the mounts of the tests.
+      # ci.yml explains the other two options.
+      options: --privileged --init --shm-size 2g
     defaults:
       run:
         shell: bash
