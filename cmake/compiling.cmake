@@ -1,20 +1,24 @@
 # How sources become objects: which files are compiled together, at which level, and with which precompiled headers.
 # scripts/README.md has the measurements behind these choices.
 
-# With SLIPSTREAM_LEVELS a file gets the level of the first pattern that matches its path.
+# A file gets the level of the first pattern that matches its path.
+set(engine_folders "^(log|throttle|session|fetcher|broker)/")
 set(level_rules
   # Administration and logins in the engine.
   O1 "^session/(admin|http|login)/|^session/security/(cert|dist|ja|old|sasl|scram|sec)"
   O2 "^session/wire/messages/(fetch|produce)[.]cc"
   O1 "^session/wire/messages/"
   # The path of records, from a socket to a log and back.
-  O2 "^(log|throttle|session|fetcher|broker)/"
+  O2 "${engine_folders}"
   # The parts of the program that handle each record, or each partition of a scrape.
   Og "^tool/(console/.*_settings|verify/verify|verify/gate/|dump/dump_command)"
   O1 "^tool/(console/|verify/|dump/|status/metrics_text|status/status_json)"
   # Flags, settings and reports run once. With g++, -O0 compiles no faster than -Og: it emits three times the code.
   Og "^(tool|settings)/"
   O1 ".")
+if(NOT SLIPSTREAM_LEVELS)  # all files have the same flags, and a level only chooses the precompiled headers
+  set(level_rules O2 "${engine_folders}" O1 ".")
+endif()
 
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
@@ -52,8 +56,8 @@ endif()
 
 # Puts .cc files together in generated files, because most of a file's time goes into headers and their templates. Neighbours in
 # the tree use the same ones, so each group is a run of the sorted paths. Files of one folder therefore share an anonymous
-# namespace: a name in it stands once per folder. Generated files name the sources relative to the root, so that a compiler cache
-# serves other clones too; CMake's own unity builds would not.
+# namespace: a name in it must be unique in its folder. Generated files name the sources relative to the root, so that a compiler
+# cache serves other clones too; CMake's own unity builds would not.
 function(slipstream_group_sources result name)
   set(${result} ${ARGN} PARENT_SCOPE)
   if(NOT SLIPSTREAM_UNITY)

@@ -21,7 +21,7 @@ std::vector<BrokerId> Brokers(std::initializer_list<int32_t> ids) {
   return brokers;
 }
 
-MetadataRecord RegisteredBroker(int32_t id, uint16_t port) {
+MetadataRecord RegistrationOf(int32_t id, uint16_t port) {
   RegisterBrokerRecord record;
   record.broker_id = BrokerId{id};
   record.broker_epoch = 10 + id;
@@ -44,7 +44,7 @@ MetadataRecord Partition(int32_t number, std::vector<BrokerId> replicas, const U
 class ClusterImageTest : public ::testing::Test {
  protected:
   ClusterImageTest() {
-    image_.Apply(RegisteredBroker(1, 9092));
+    image_.Apply(RegistrationOf(1, 9092));
     image_.Apply(TopicRecord{.name = "orders", .topic_id = kOrders});
   }
 
