@@ -171,18 +171,23 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> FollowUniqueRecords(
   co_return after_last;
 }
 
-// Returns true if compaction explains why the log lacks these records, which would lie from `start` on: it has a hole
-// there that holds them all, and a newer record for each key. A tombstone needs none, because it expires.
+// Returns true if compaction explains why the log lacks the last `missing` records of `tail`, which would lie from
+// `start` on: it has a hole there that holds them all, and a newer record for each key. A tombstone needs no newer
+// record, because it expires. A duplicate needs no room in the hole.
 asio::awaitable<absl::StatusOr<bool>> WereCompactedAway(PartitionReader& reader, TopicPartition partition,
-                                                        std::span<const RecordFingerprint> records, Offset start) {
-  if (records.empty()) co_return true;
-  const absl::flat_hash_set<RecordFingerprint> distinct(records.begin(), records.end());
-  absl::flat_hash_set<uint64_t> live_keys;
-  for (const RecordFingerprint& record : records) {
+                                                        std::span<const RecordFingerprint> tail, size_t missing,
+                                                        Offset start) {
+  if (missing == 0) co_return true;
+  const std::span<const RecordFingerprint> earlier = tail.first(tail.size() - missing);
+  absl::flat_hash_set<RecordFingerprint> seen(earlier.begin(), earlier.end());
+  int64_t hole_offsets_min = 0;
+  absl::flat_hash_map<uint64_t, Timestamp> live_keys;
+  for (const RecordFingerprint& record : tail.last(missing)) {
+    if (seen.insert(record).second) ++hole_offsets_min;
     if (record.value == 0)
       live_keys.erase(record.key);
     else
-      live_keys.insert(record.key);
+      live_keys[record.key] = record.timestamp;
   }
 
   std::optional<Offset> hole_end;
@@ -192,9 +197,10 @@ asio::awaitable<absl::StatusOr<bool>> WereCompactedAway(PartitionReader& reader,
     if (next == nullptr) co_return false;
     SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords([&](const Record& record) {
       if (!hole_end) hole_end = record.offset;
-      live_keys.erase(RecordFingerprint::Of(record).key);
+      const auto live = live_keys.find(RecordFingerprint::Of(record).key);
+      if (live != live_keys.end() && record.timestamp >= live->second) live_keys.erase(live);
     }));
-    if (hole_end && *hole_end - start < std::ssize(distinct)) co_return false;
+    if (hole_end && *hole_end - start < hole_offsets_min) co_return false;
   }
   co_return true;
 }
@@ -206,8 +212,8 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PlaceInCompactedLog(PartitionRea
                                                                     const Search& search, MirrorPosition position) {
   bool is_copy = false;
   if (search.after_last) {
-    SLIP_CO_ASSIGN_OR_RETURN(
-        is_copy, co_await WereCompactedAway(source, from, tail.last(search.missing_at_end), *search.after_last));
+    SLIP_CO_ASSIGN_OR_RETURN(is_copy,
+                             co_await WereCompactedAway(source, from, tail, search.missing_at_end, *search.after_last));
   }
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
   position.source_next = start;
@@ -229,10 +235,9 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PlaceInCompactedLog(PartitionRea
 
 MirrorPosition PlaceAfterDuplicates(Offset source_next, MirrorPosition position) {
   position.source_next = source_next;
-  // A jump never overrules a failback, where an application may have written the same rows again.
+  // An application may have written the same rows again. So this match overrules neither a failback nor a checkpoint.
   position.is_jump = true;
-  // After a checkpoint, duplicates with a producer id are those of a second mirror, which the user must hear of.
-  position.foreign = position.producer.producer_id >= 0 ? 1 : 0;
+  position.foreign = 1;
   return position;
 }
 
