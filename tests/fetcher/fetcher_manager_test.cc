@@ -29,7 +29,7 @@
 namespace slipstream {
 namespace {
 
-const TopicPartition kP0{"orders", 0}, kP1{"orders", 1};
+const TopicPartition kOrders0{"orders", 0}, kOrders1{"orders", 1};
 const Endpoint kHere{"here", 9092}, kThere{"there", 9092};
 constexpr BrokerId kOne{1}, kTwo{2};
 
@@ -249,9 +249,9 @@ TEST_F(FetcherManagerTest, Fm02_Fm03_OneThreadPerLeaderAndFetcherId) {
   for (int32_t i = 0; i < 8; ++i) partitions.push_back({"spread", i});
   Add(kOne, kHere, partitions);
   EXPECT_EQ(manager_->thread_count(), 2u);
-  Add(kTwo, kThere, {kP0});
+  Add(kTwo, kThere, {kOrders0});
   EXPECT_EQ(manager_->thread_count(), 3u);
-  Add(kOne, kHere, {kP1});
+  Add(kOne, kHere, {kOrders1});
   EXPECT_EQ(manager_->thread_count(), 3u) << "a thread that is there is used";
   std::set<std::thread::id> threads;
   for (int32_t id = 0; id < 2; ++id) {
@@ -267,38 +267,38 @@ TEST_F(FetcherManagerTest, Fm02_Fm03_OneThreadPerLeaderAndFetcherId) {
 
 TEST_F(FetcherManagerTest, Fm04_ALeaderThatMovedIsFollowedWithAllItsPartitions) {
   Make();
-  Add(kOne, kHere, {kP0, kP1});
+  Add(kOne, kHere, {kOrders0, kOrders1});
   board_.WaitFor([](const Board::Fetch& f) { return f.endpoint == kHere && f.asked.size() == 2; });
-  Add(kOne, kThere, {kP0});
+  Add(kOne, kThere, {kOrders0});
   board_.WaitFor([](const Board::Fetch& f) { return f.endpoint == kThere && f.asked.size() == 2; });
   EXPECT_EQ(manager_->thread_count(), 1u);
 }
 
 TEST_F(FetcherManagerTest, Fm06_Rel14_RemoveReturnsOnceTheLogIsLetGo) {
   Make();
-  board_.first_records[{kOne, kP0}] = MakeBatch({.record_count = 3, .leader_epoch = 5});
+  board_.first_records[{kOne, kOrders0}] = MakeBatch({.record_count = 3, .leader_epoch = 5});
   HoldTheFirstAppend();
-  Add(kOne, kHere, {kP0, kP1});
+  Add(kOne, kHere, {kOrders0, kOrders1});
   WaitUntilHeld();
-  const std::shared_ptr<bool> removed = Begin(manager_->Remove({kP0, {"unknown", 9}}));
+  const std::shared_ptr<bool> removed = Begin(manager_->Remove({kOrders0, {"unknown", 9}}));
   EXPECT_FALSE(*removed) << "its thread is in the middle of an append";
   GoOn();
   RunUntil(io_, [&] { return *removed; });
-  EXPECT_EQ(Log(kP0).log_end_offset(), Offset{3}) << "which was carried out";
-  EXPECT_TRUE(Log(kP0).TruncateTo(Offset{0}).ok()) << "it is ours now";
+  EXPECT_EQ(Log(kOrders0).log_end_offset(), Offset{3}) << "which was carried out";
+  EXPECT_TRUE(Log(kOrders0).TruncateTo(Offset{0}).ok()) << "it is ours now";
   EXPECT_EQ(manager_->thread_count(), 1u) << "the other partition is still there";
   EXPECT_EQ(manager_->dead_thread_count(), 0u);
 }
 
 TEST_F(FetcherManagerTest, Fm07_ThreadsWithoutPartitionsAreStopped) {
   Make();
-  Add(kOne, kHere, {kP0});
-  Add(kTwo, kThere, {kP1});
-  Run(manager_->Remove({kP0}));
+  Add(kOne, kHere, {kOrders0});
+  Add(kTwo, kThere, {kOrders1});
+  Run(manager_->Remove({kOrders0}));
   EXPECT_EQ(manager_->thread_count(), 2u) << "not before someone tends to it";
   manager_->Tend();
   EXPECT_EQ(manager_->thread_count(), 1u);
-  Run(manager_->Remove({kP1}));
+  Run(manager_->Remove({kOrders1}));
   manager_->Tend();
   EXPECT_EQ(manager_->thread_count(), 0u);
 }
@@ -343,11 +343,11 @@ TEST_F(FetcherManagerTest, Fm11_PartitionsThatStayAreFetchedOn) {
 
 TEST_F(FetcherManagerTest, Fm11_Pf12_Rel22_AResizeWaitsForAnAppendAndGoesOnBehindIt) {
   Make(1);
-  const TopicPartition moves{"orders", FetcherIdOf(kP0, 2) == 1 ? 0 : 1};
+  const TopicPartition moves{"orders", FetcherIdOf(kOrders0, 2) == 1 ? 0 : 1};
   ASSERT_EQ(FetcherIdOf(moves, 2), 1);
   board_.first_records[{kOne, moves}] = MakeBatch({.record_count = 3, .leader_epoch = 5});
   HoldTheFirstAppend();
-  Add(kOne, kHere, {kP0, kP1});
+  Add(kOne, kHere, {kOrders0, kOrders1});
   WaitUntilHeld();
   const Board::Fetch before = board_.WaitFor([](const Board::Fetch&) { return true; });
   const std::shared_ptr<bool> resized = Begin(manager_->Resize(2));
@@ -364,14 +364,14 @@ TEST_F(FetcherManagerTest, Fm11_Pf12_Rel22_AResizeWaitsForAnAppendAndGoesOnBehin
 TEST_F(FetcherManagerTest, BulkPartitionsAreSharedByLagAndReturned) {
   Make();
   const TopicPartition p2{"orders", 2}, p4{"orders", 4}, p6{"orders", 6};
-  AddFarBehind({kP0, p2, p4, p6});
+  AddFarBehind({kOrders0, p2, p4, p6});
   Add(kOne, kHere, {{"idle", 0}, {"idle", 1}});
   Add(kTwo, kThere, {{"other", 0}, {"other", 1}});
   const auto first = board_.WaitFor([](const Board::Fetch& f) { return f.leader == kOne; });
   Run(manager_->ShareBulkPartitions(kOne));
   const auto second =
       board_.WaitFor([&](const Board::Fetch& f) { return f.leader == kOne && f.thread != first.thread; });
-  EXPECT_EQ(second.asked, (std::map<TopicPartition, int64_t>{{kP0, 1}, {p4, 1}}));
+  EXPECT_EQ(second.asked, (std::map<TopicPartition, int64_t>{{kOrders0, 1}, {p4, 1}}));
   EXPECT_EQ(manager_->thread_count(), 3u);
 
   Run(manager_->EndSecondThread(kOne));
@@ -382,7 +382,7 @@ TEST_F(FetcherManagerTest, BulkPartitionsAreSharedByLagAndReturned) {
 
 TEST_F(FetcherManagerTest, PartitionsStayIfTheSecondThreadIsRefused) {
   Make();
-  AddFarBehind({kP0, kP1});
+  AddFarBehind({kOrders0, kOrders1});
   board_.refuses_threads = true;
   Run(manager_->ShareBulkPartitions(kOne));
   EXPECT_THAT(events_.notices, ::testing::ElementsAre(::testing::HasSubstr("leader 1: no thread left")));
@@ -393,16 +393,16 @@ TEST_F(FetcherManagerTest, PartitionsStayIfTheSecondThreadIsRefused) {
 
 TEST_F(FetcherManagerTest, Fm04_TheSecondThreadFollowsALeaderThatMoved) {
   Make();
-  AddFarBehind({kP0, kP1});
+  AddFarBehind({kOrders0, kOrders1});
   Run(manager_->ShareBulkPartitions(kOne));
-  Add(kOne, kThere, {kP1});
-  board_.WaitFor([](const Board::Fetch& f) { return f.endpoint == kThere && f.asked.contains(kP0); });
+  Add(kOne, kThere, {kOrders1});
+  board_.WaitFor([](const Board::Fetch& f) { return f.endpoint == kThere && f.asked.contains(kOrders0); });
 }
 
 TEST_F(FetcherManagerTest, Fm13_Rel22_Pf16_ClosingDoesNotWaitForLeadersThatNeverAnswer) {
   Make();
-  Add(kOne, kHere, {kP0});
-  Add(kTwo, kThere, {kP1});
+  Add(kOne, kHere, {kOrders0});
+  Add(kTwo, kThere, {kOrders1});
   board_.WaitFor([](const Board::Fetch& f) { return f.leader == kOne; });
   board_.WaitFor([](const Board::Fetch& f) { return f.leader == kTwo; });
   board_.close_together = 2;
@@ -415,7 +415,7 @@ TEST_F(FetcherManagerTest, Fm13_Rel22_Pf16_ClosingDoesNotWaitForLeadersThatNever
 TEST_F(FetcherManagerTest, Fm16_Fm17_ADeadThreadIsReplacedWithItsPartitions) {
   Make();
   board_.deaths_to_come = 1;
-  Add(kOne, kHere, {kP0, kP1});
+  Add(kOne, kHere, {kOrders0, kOrders1});
   ASSERT_TRUE(AThreadDies());
   EXPECT_THAT(events_.notices,
               ::testing::ElementsAre(::testing::HasSubstr("fetcher-0-1 died: no memory for a leader")));
@@ -429,19 +429,19 @@ TEST_F(FetcherManagerTest, Fm16_Fm17_ADeadThreadIsReplacedWithItsPartitions) {
 TEST_F(FetcherManagerTest, Fm16_AnExceptionInAFetchEndsTheThreadAndNotTheProcess) {
   Make();
   board_.throws_to_come = 1;
-  Add(kOne, kHere, {kP0});
+  Add(kOne, kHere, {kOrders0});
   ASSERT_TRUE(AThreadDies());
   EXPECT_THAT(events_.notices, ::testing::ElementsAre(::testing::HasSubstr("no memory for an answer")));
   manager_->Tend();
-  board_.WaitFor([](const Board::Fetch& f) { return f.asked.contains(kP0); });
+  board_.WaitFor([](const Board::Fetch& f) { return f.asked.contains(kOrders0); });
 }
 
 TEST_F(FetcherManagerTest, Fm16_RemovalFromADeadThreadReturns) {
   Make();
   board_.deaths_to_come = 1;
-  Add(kOne, kHere, {kP0});
+  Add(kOne, kHere, {kOrders0});
   ASSERT_TRUE(AThreadDies());
-  Run(manager_->Remove({kP0}));
+  Run(manager_->Remove({kOrders0}));
   manager_->Tend();
   EXPECT_EQ(manager_->thread_count(), 0u);
 }
@@ -449,11 +449,11 @@ TEST_F(FetcherManagerTest, Fm16_RemovalFromADeadThreadReturns) {
 TEST_F(FetcherManagerTest, Fm14_Fm15_MetricsTellOfEveryThreadAndLane) {
   Make();
   const std::vector<std::byte> batch = MakeBatch({.record_count = 3, .leader_epoch = 5});
-  board_.first_records[{kOne, kP0}] = batch;
+  board_.first_records[{kOne, kOrders0}] = batch;
   EXPECT_TRUE(manager_->Metrics().threads.empty());
   EXPECT_EQ(manager_->Metrics().min_fetch_rate, 0);
-  Add(kOne, kHere, {kP0, kP1});
-  board_.WaitFor([](const Board::Fetch& f) { return f.asked.contains(kP0) && f.asked.at(kP0) == 3; });
+  Add(kOne, kHere, {kOrders0, kOrders1});
+  board_.WaitFor([](const Board::Fetch& f) { return f.asked.contains(kOrders0) && f.asked.at(kOrders0) == 3; });
 
   const FetcherMetrics metrics = manager_->Metrics();
   ASSERT_EQ(metrics.threads.size(), 1u);
@@ -473,14 +473,14 @@ TEST_F(FetcherManagerTest, Fm14_Fm15_MetricsTellOfEveryThreadAndLane) {
   EXPECT_GE(all.requests, 2u);
   EXPECT_EQ(all.bytes, batch.size());
 
-  Run(manager_->Remove({kP0, kP1}));
+  Run(manager_->Remove({kOrders0, kOrders1}));
   manager_->Tend();
   EXPECT_TRUE(manager_->Metrics().threads.empty()) << "they go with their thread";
 }
 
 TEST_F(FetcherManagerTest, Fm14_LagsAndFailuresAreOfAllThreads) {
   Make();
-  std::vector<InitialFetchState> first = Initial({kP0}, 5), second = Initial({kP1}, 5);
+  std::vector<InitialFetchState> first = Initial({kOrders0}, 5), second = Initial({kOrders1}, 5);
   const std::shared_ptr<PartitionProgress> lagging = first.front().progress, failed = second.front().progress;
   Run(manager_->Add(kOne, kHere, std::move(first)));
   Run(manager_->Add(kTwo, kThere, std::move(second)));
@@ -499,7 +499,7 @@ TEST_F(FetcherManagerTest, Fm14_LagsAndFailuresAreOfAllThreads) {
 TEST_F(FetcherManagerTest, Fm14_ADeadThreadIsCountedUntilItIsStartedAnew) {
   Make();
   board_.deaths_to_come = 1;
-  Add(kOne, kHere, {kP0});
+  Add(kOne, kHere, {kOrders0});
   ASSERT_TRUE(AThreadDies());
   EXPECT_EQ(manager_->Metrics().dead_threads, 1u);
   EXPECT_TRUE(manager_->Metrics().threads.front().dead);
@@ -509,18 +509,19 @@ TEST_F(FetcherManagerTest, Fm14_ADeadThreadIsCountedUntilItIsStartedAnew) {
 
 TEST_F(FetcherManagerTest, Pf12_Rel13_ANewLeadersThreadStartsWhereTheOldOneStopped) {
   Make();
-  board_.first_records[{kOne, kP0}] = MakeBatch({.record_count = 3, .leader_epoch = 5});
+  board_.first_records[{kOne, kOrders0}] = MakeBatch({.record_count = 3, .leader_epoch = 5});
   HoldTheFirstAppend();
-  Add(kOne, kHere, {kP0});
+  Add(kOne, kHere, {kOrders0});
   WaitUntilHeld();
-  const std::shared_ptr<bool> moved = Begin(manager_->Add(kTwo, kThere, Initial({kP0}, 6)));
+  const std::shared_ptr<bool> moved = Begin(manager_->Add(kTwo, kThere, Initial({kOrders0}, 6)));
   EXPECT_FALSE(*moved) << "the old one has not let go";
   GoOn();
   RunUntil(io_, [&] { return *moved; });
   const auto first = board_.WaitFor([](const Board::Fetch& f) { return f.leader == kTwo; });
-  EXPECT_EQ(first.asked, (std::map<TopicPartition, int64_t>{{kP0, 3}})) << "behind what the old one was still writing";
+  EXPECT_EQ(first.asked, (std::map<TopicPartition, int64_t>{{kOrders0, 3}}))
+      << "behind what the old one was still writing";
   manager_->Close();
-  EXPECT_EQ(Log(kP0).log_end_offset(), Offset{3});
+  EXPECT_EQ(Log(kOrders0).log_end_offset(), Offset{3});
 }
 
 }  // namespace
