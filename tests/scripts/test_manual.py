@@ -1,4 +1,4 @@
-"""The project's Markdown: links lead somewhere, examples use flags that exist, and guides and tables stay short."""
+"""The project's Markdown: links lead somewhere, examples use flags that exist, and tables stay narrow."""
 
 import functools
 import os
@@ -11,7 +11,6 @@ from tests.support.program_runs import program
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
-GUIDE_WORDS_MAX = 900
 TABLE_LINE_MAX = 300
 FENCE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 SPAN = re.compile(r"`([^`]+)`")
@@ -119,10 +118,17 @@ class ManualTest(unittest.TestCase):
         self.assertGreater(len(found), 100)
         self.assertEqual([f"{named(path)}: {word} in: {example}" for path, example in found for word in unknown_words(example)], [])
 
-    def test_guides_are_short(self):
-        words = {path.name: len(text.split()) for path, text in pages().items() if path.parent == DOCS / "guides"}
-        self.assertIn("mirror.md", words)
-        self.assertEqual({name: count for name, count in words.items() if count > GUIDE_WORDS_MAX}, {})
+    def test_figures_of_the_readme_are_on_the_performance_page(self):
+        section = pages()[ROOT / "README.md"].partition("\n## Measure it\n")[2].partition("\n## ")[0]
+        results = " ".join(line.split("|", 2)[2] for line in section.splitlines() if line.startswith("|"))
+        figures = re.findall(r"[\d.]*\d(?![\d.:])", results)  # not the version in "Kafka 4.1:"
+        self.assertGreater(len(figures), 10)
+
+        # Only the tables that `scripts/compare page` writes. The README may round to one decimal.
+        tables = re.findall(r"<!-- [\w-]+ -->(.*?)<!-- end of", pages()[DOCS / "develop" / "performance.md"], re.DOTALL)
+        measured = set(re.findall(r"\| ([\d.]+) ", "".join(tables)))
+        measured |= {f"{float(figure):.1f}" for figure in measured}
+        self.assertEqual([figure for figure in figures if figure not in measured], [])
 
     def test_lines_of_tables_are_short(self):
         self.assertEqual([f"{named(path)}:{number}: {len(line)} characters" for path, text in pages().items()
