@@ -7,6 +7,7 @@ import urllib.request
 
 from tests.support.api_keys import PRODUCE
 from tests.support.client import Client
+from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_USAGE, ProgramTestCase
 from tests.support.proxy import Proxy
 
@@ -19,6 +20,14 @@ class SilentBrokerTest(ProgramTestCase):
     def new_proxy(self):
         return self.enterContext(contextlib.closing(Proxy()))
 
+    def lead_in_cluster(self, name, *flags, proxy):
+        """A broker of a cluster uses the advertised addresses while it starts, so its proxy must be connected first."""
+        port, advertised = free_port_range(1), ()
+        if proxy:
+            proxy.connect_to(port)
+            advertised = ("--advertise", proxy.address)
+        return self.lead(name, *advertised, *flags, listen=f"127.0.0.1:{port}")
+
     def copy(self, release):
         source_proxy, silent, responds = self.new_proxy(), self.new_proxy(), threading.Event()
         source_proxy.release = release
@@ -27,7 +36,7 @@ class SilentBrokerTest(ProgramTestCase):
         self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB", proxy=source_proxy)
         controller = self.lead("first", "--controller")
         target = controller.address
-        self.lead("second", "--join", target, "--broker-id", 2, proxy=silent)
+        self.lead_in_cluster("second", "--join", target, "--broker-id", 2, proxy=silent)
         controller.wait_for_output("broker 2 is alive")
         Client(target).create("orders", PARTITIONS)
         is_healthy = [partition.leader == 1 for partition in Client(target).topics()["orders"]]
@@ -62,10 +71,10 @@ class SilentBrokerTest(ProgramTestCase):
         silent, responds = self.new_proxy(), threading.Event()
         self.addCleanup(responds.set)
         source = self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB").address
-        controller = self.lead("first", "--controller", proxy=silent if brokers == 1 else None)
+        controller = self.lead_in_cluster("first", "--controller", proxy=silent if brokers == 1 else None)
         target = controller.address
         if brokers == 2:
-            self.lead("second", "--join", target, "--broker-id", 2, proxy=silent)
+            self.lead_in_cluster("second", "--join", target, "--broker-id", 2, proxy=silent)
             controller.wait_for_output("broker 2 is alive")
         for cluster, topic in ((source, "quiet"), (target, "quiet"), (target, "orders")):
             Client(cluster).create(topic, PARTITIONS)
