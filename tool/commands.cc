@@ -32,7 +32,7 @@
 #include "tool/console/consume.h"
 #include "tool/console/produce.h"
 #include "tool/doctor/doctor.h"
-#include "tool/dump/dump.h"
+#include "tool/dump/dump_command.h"
 #include "tool/exit_code.h"
 #include "tool/flag_values.h"
 #include "tool/follow/follow.h"
@@ -40,6 +40,7 @@
 #include "tool/help_text.h"
 #include "tool/mirror/link_command.h"
 #include "tool/mirror/mirror_command.h"
+#include "tool/mirror/mirror_flags.h"
 #include "tool/mirror/translate_command.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
@@ -79,6 +80,21 @@ std::vector<std::string> ReadWords(int argc, char** argv) {
     words.front() = "--version";
   }
   return words;
+}
+
+// Returns an error message if -v or -h was mistaken for a flag of a command, as for "verbose" or "host"; else nullptr.
+// The command does not run, so exit code 0 would mislead a script.
+const char* ExplainSkippedCommand(const CLI::App& app, const CLI::ParseError& error,
+                                  const std::vector<std::string>& words) {
+  const auto is_flag = [](const std::string& word) { return absl::StartsWith(word, "-"); };
+  if (error.get_name() == "CallForVersion" && !std::ranges::all_of(words, is_flag))
+    return "-v and --version only print the version; leave them out to run a command";
+
+  const auto spells_help = [](const std::string& word) { return word == "--help" || word == "-help"; };
+  const bool is_short_help = error.get_name() == "CallForHelp" && std::ranges::none_of(words, spells_help);
+  if (is_short_help && !app.get_subcommands().empty() && !app.remaining(true).empty())
+    return "-h only prints the help, and some other arguments are unknown; --help lists the flags";
+  return nullptr;
 }
 
 constexpr char kProgramExamples[] =
@@ -428,6 +444,10 @@ int RunSlipstream(int argc, char** argv) {
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::ParseError& error) {
+    if (const char* const mistake = ExplainSkippedCommand(app, error, words)) {
+      PrintError(mistake);
+      return static_cast<int>(ExitCode::kUsage);
+    }
     // --help or --version, and no unknown word before it.
     if (error.get_exit_code() == 0 && !SubcommandIsUnknown(app, words)) return app.exit(error);
     PrintError(ExplainUsageError(app, error, words));
