@@ -1,5 +1,5 @@
 # How sources become objects: which files are compiled together, at which level, and with which precompiled headers.
-# scripts/README.md has the measurements behind these choices.
+# scripts/README.md has an overview.
 
 # A file gets the level of the first pattern that matches its path.
 set(engine_folders "^(log|throttle|session|fetcher|broker)/")
