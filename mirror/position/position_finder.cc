@@ -341,10 +341,13 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindEndOfDuplicates(Parti
                                                                            const std::vector<RecordFingerprint>& tail,
                                                                            Offset target_end) {
   if (tail.empty()) co_return std::nullopt;
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
-  SLIP_CO_ASSIGN_OR_RETURN(const bool repeats,
-                           co_await RepeatsBefore(target, to, tail.back(), target_start, target_end));
-  if (!repeats) co_return std::nullopt;
+  const absl::flat_hash_set<RecordFingerprint> distinct(tail.begin(), tail.end());
+  if (distinct.size() == tail.size()) {  // the first copy may lie before the tail
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+    SLIP_CO_ASSIGN_OR_RETURN(const bool repeats,
+                             co_await RepeatsBefore(target, to, tail.back(), target_start, target_end));
+    if (!repeats) co_return std::nullopt;
+  }
 
   const Timestamp oldest = std::ranges::min(tail, {}, &RecordFingerprint::timestamp).timestamp;
   SLIP_CO_ASSIGN_OR_RETURN(const Beginning beginning, co_await FindBeginning(source, from, oldest));

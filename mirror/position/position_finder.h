@@ -19,7 +19,7 @@ namespace slipstream {
 asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& source, TopicPartition from,
                                                             PartitionReader& target, TopicPartition to);
 
-// Returns the source's offset after the target's last record, if that record is a duplicate as a killed MirrorMaker 2
+// Returns the source's offset after the target's last record, if `tail` has duplicates as a killed MirrorMaker 2
 // leaves them. The source must have each record of `tail` exactly once, and `tail` may step back but skip none:
 // [5 6 7 8 6 7] gives 8. `tail`: the target's records up to `target_end`. Fails as CompareLogs does.
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindEndOfDuplicates(PartitionReader& source, TopicPartition from,

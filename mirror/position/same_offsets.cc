@@ -177,7 +177,8 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionAtCommonEnd(const Parted
 // source's, as those with one record and no producer id do. It then looks like the original of a link.
 asio::awaitable<absl::StatusOr<bool>> IsCopyWithDuplicates(const PartedLogs& logs, const ExactCopyCaller& caller) {
   constexpr int64_t kTailOffsets = 1'000;
-  const Offset tail_start = std::max(logs.common_end, logs.target_end + -kTailOffsets);
+  const Offset last_common = std::max(logs.target_start, logs.common_end + -1);  // later records may repeat it
+  const Offset tail_start = std::max(last_common, logs.target_end + -kTailOffsets);
   SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail, co_await ReadRecords(logs.target, logs.to, tail_start, logs.target_end));
   SLIP_CO_ASSIGN_OR_RETURN(
       const std::optional<Offset> after,
