@@ -1,0 +1,24 @@
+"""The library opens the log dirs of a release's library. write_embedded in write_later_stores.py says what they have."""
+
+from tests.released.embedded_broker import run_embedded_broker
+from tests.released.program import ProgramTest
+
+LATE_STATES = ("become kept 4", "become removed 3")
+
+
+class ReplicasTest(ProgramTest):
+    archive = "log_dirs_5.tar.xz"
+
+    def run_broker(self, *steps, log_dirs=("embedded1", "embedded2")):
+        return run_embedded_broker(self.work, [self.dir / name for name in log_dirs], *steps)
+
+    def test_replica_epochs_refuse_only_late_states(self):
+        self.assertEqual(self.run_broker(*LATE_STATES, "become kept 6", "become removed 4"), ["clean stop epoch 7", "stale", "stale", "done", "done"])
+
+    def test_without_its_epochs_a_removed_replica_returns(self):
+        for path in self.dir.glob("embedded*/slipstream-replica-epochs"):
+            path.unlink()
+        self.assertEqual(self.run_broker(LATE_STATES[1])[1:], ["done"])
+
+    def test_a_missing_log_dir_makes_the_stop_unclean(self):
+        self.assertEqual(self.run_broker(log_dirs=["embedded1"]), ["clean stop epoch -1"])
