@@ -3,6 +3,7 @@
 import itertools
 
 from tests.support.kafka_wire import crc32c, data, int8, int16, int32, int64, varint
+from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_RUNTIME
 from tests.support.two_leaders import TwoLeadersTestCase
 
@@ -144,3 +145,10 @@ class TakeoverTest(TwoLeadersTestCase):
         self.prepare(cases)
         self.source.delete_records("deleted", 0, 1)
         self.assert_untouched(cases)
+
+    def test_a_duplicate_overrules_no_checkpoint(self):
+        self.source = self.lead_with_log(self.source, [log_of("a1 b2 c3", 7)])
+        self.mirror()
+        self.target = self.lead_with_log(self.target, [read_log(self.target.log_dir / "orders-0"), batch_of(3, ["b2"], -1)])
+        self.assertIn("something else has written", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(self.target.offset("orders", 0), 4)
