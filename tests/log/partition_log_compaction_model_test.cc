@@ -17,7 +17,7 @@
 namespace slipstream {
 namespace {
 
-constexpr int kKeys = 12;
+constexpr int kModelKeys = 12;
 constexpr int kProducers = 3;
 
 // What was written to the log, and what became of it.
@@ -82,7 +82,7 @@ class CompactionModel : public testing::TestWithParam<uint64_t> {
   std::vector<KeyedRecord> SomeRecords() {
     std::vector<KeyedRecord> records;
     for (int64_t i = Below(4); i >= 0; --i) {
-      KeyedRecord& record = records.emplace_back(KeyedRecord{"key " + std::to_string(Below(kKeys)), std::nullopt});
+      KeyedRecord& record = records.emplace_back(KeyedRecord{"key " + std::to_string(Below(kModelKeys)), std::nullopt});
       if (Below(4) != 0) record.value = "value " + std::to_string(++values_);
     }
     return records;

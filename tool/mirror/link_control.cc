@@ -29,7 +29,7 @@ namespace {
 
 using Socket = asio::local::stream_protocol;
 
-constexpr char kName[] = "slipstream-link.socket";
+constexpr char kControlSocketName[] = "slipstream-link.socket";
 constexpr size_t kLineBytesMax = 64 << 10;
 constexpr std::chrono::milliseconds kAcceptCommandAgain{100};
 constexpr absl::string_view kDone = "done", kFailed = "failed: ";
@@ -48,7 +48,7 @@ class SocketAddress {
   SocketAddress(const SocketAddress&) = delete;
   SocketAddress& operator=(const SocketAddress&) = delete;
 
-  Socket::endpoint endpoint() const { return {absl::StrCat("/proc/self/fd/", directory_, "/", kName)}; }
+  Socket::endpoint endpoint() const { return {absl::StrCat("/proc/self/fd/", directory_, "/", kControlSocketName)}; }
 
  private:
   const int directory_;
@@ -60,13 +60,14 @@ absl::StatusOr<std::shared_ptr<LinkControl>> LinkControl::Start(asio::io_context
                                                                 const std::filesystem::path& log_dir, Handler handler) {
   std::shared_ptr<LinkControl> control(new LinkControl(io, log_dir, std::move(handler)));
   const SocketAddress address(log_dir);
-  ::unlink((log_dir / kName).c_str());  // of an earlier run: the log dir is locked, so that one has ended
+  ::unlink((log_dir / kControlSocketName).c_str());  // of an earlier run: the log dir is locked, so that one has ended
   boost::system::error_code error;
   control->acceptor_.open(Socket(), error);
   if (!error) control->acceptor_.bind(address.endpoint(), error);
-  ::chmod((log_dir / kName).c_str(), 0600);  // before anybody can connect
+  ::chmod((log_dir / kControlSocketName).c_str(), 0600);  // before anybody can connect
   if (!error) control->acceptor_.listen(asio::socket_base::max_listen_connections, error);
-  if (error) return absl::UnavailableError(absl::StrCat((log_dir / kName).string(), ": ", error.message()));
+  if (error)
+    return absl::UnavailableError(absl::StrCat((log_dir / kControlSocketName).string(), ": ", error.message()));
   asio::co_spawn(io, Serve(control), RethrowException{});
   return control;
 }
@@ -75,7 +76,7 @@ void LinkControl::Close() {
   if (!acceptor_.is_open()) return;
   boost::system::error_code ignored;
   acceptor_.close(ignored);
-  ::unlink((log_dir_ / kName).c_str());
+  ::unlink((log_dir_ / kControlSocketName).c_str());
 }
 
 // Keeps the object: a command may run on after Close.
