@@ -125,7 +125,7 @@ function(slipstream_test_program name cost)
 endfunction()
 
 file(GLOB crash_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/log/crash/*_test.cc)
-slipstream_test_program(log_crash 50 OPTIMIZED FOLDER log SOURCES ${crash_tests} LIBRARIES slipstream_log)
+slipstream_test_program(log_crash 10 OPTIMIZED FOLDER log SOURCES ${crash_tests} LIBRARIES slipstream_log)
 
 function(slipstream_tests folder cost)  # then the libraries under test
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
@@ -133,19 +133,19 @@ function(slipstream_tests folder cost)  # then the libraries under test
   slipstream_test_program(${folder} ${cost} FOLDER ${folder} SOURCES ${sources} LIBRARIES ${ARGN})
 endfunction()
 
-slipstream_tests(log 100 slipstream_state)
+slipstream_tests(log 40 slipstream_state)
 slipstream_tests(throttle 1 slipstream_throttle)
 slipstream_tests(session 30 slipstream_broker)  # these two have a broker of ours to talk to
-slipstream_tests(fetcher 70 slipstream_broker)
+slipstream_tests(fetcher 40 slipstream_broker)
 slipstream_tests(broker 20 slipstream_broker)
 slipstream_tests(controller 1 slipstream_controller)
 slipstream_tests(settings 1 slipstream_command_settings)
-slipstream_tests(library 1 slipstream_embed_replicas slipstream_embed_records)
+slipstream_tests(library 10 slipstream_embed_replicas slipstream_embed_records)
 slipstream_tests(kraft 1 slipstream_kraft)
 slipstream_tests(mirror 1 slipstream_mirror)
 slipstream_tests(audit 1 slipstream_audit)
 slipstream_tests(link 1 slipstream_link)
-slipstream_tests(backup 45 slipstream_backup)
+slipstream_tests(backup 20 slipstream_backup)
 slipstream_tests(tool 10 slipstream_tool)
 
 # The C interface, through the shared library and nothing else of ours.
