@@ -230,7 +230,6 @@ void FetchResponseHandler::OnWritten(const FetchedRecords& fetched) {
   // A response without records only ends a failure when nothing was left to fetch: else there may have been no room for
   // the partition in it.
   const bool has_all = !wrote && partition.lag == 0;
-  if ((wrote || has_all) && partition.fetch.IsFetched()) partition.fetch.Recover();
   if (wrote || has_all) partitions_.MarkCopied(partition);
   partitions_.Publish(partition);
   PartitionProgress& progress = partition.progress();

@@ -26,12 +26,21 @@ enum class TopicTrust : uint8_t {
   kUnbroken,  // by an error or a pause, since it was compared
 };
 
+// After a failed background flush, a partition recovers only when both a write and a flush have succeeded. A write
+// alone proves little: it works through the open file even if the partition's directory is gone.
+enum class FlushRetry : uint8_t {
+  kNone,
+  kAfterWrite,  // waits until records were written, or none are left to fetch
+  kDue,         // only the flush is missing
+};
+
 struct FollowedPartition {
   using TimePoint = PartitionFetchState::TimePoint;
 
   InitialFetchState initial;
   // Change its state with LanePartitions::Become and BecomeFetching: they also update the fetch session and the queues.
   PartitionFetchState fetch;
+  FlushRetry flush_retry = FlushRetry::kNone;
 
   // --- whether the topic is still the same
   TopicTrust trust = TopicTrust::kById;

@@ -142,6 +142,7 @@ void LanePartitions::BackOff(FollowedPartition& partition, int times) {
 
 void LanePartitions::MarkFailed(FollowedPartition& partition, const absl::Status& why) {
   partition.fetch.failed = true;
+  if (partition.flush_retry == FlushRetry::kDue) partition.flush_retry = FlushRetry::kAfterWrite;
   reports_.CountFetchError();
   BackOff(partition);
   ReportFailure(partition, why);
@@ -154,7 +155,13 @@ void LanePartitions::ReportFailure(FollowedPartition& partition, const absl::Sta
 
 void LanePartitions::MarkCopied(FollowedPartition& partition) {
   partition.damaged_responses = 0;
-  if (partition.fetch.failed || !partition.fetch.IsFetched()) return;
+  if (!partition.fetch.IsFetched()) return;
+  if (partition.flush_retry != FlushRetry::kNone) {
+    partition.flush_retry = FlushRetry::kDue;
+    return;
+  }
+
+  partition.fetch.Recover();
   PartitionProgress& progress = partition.progress();
   progress.health.store(PartitionHealth::kFetching);
   if (progress.failure_reported.exchange(false)) reports_.events.OnPartitionRecovered(partition.name());

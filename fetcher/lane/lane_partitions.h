@@ -84,7 +84,8 @@ class LanePartitions {
   // Adapts the size of responses to a source that withholds records, and reports it if that lasts. `serves_behind`: the
   // response has records of a partition that is behind, or was.
   void NoteWithheld(int64_t record_bytes, bool serves_behind, TimePoint now);
-  // Call when records were written, or none are left to fetch. If a failure was reported, reports its end.
+  // Call when records were written, or none are left to fetch. Ends a failure and reports that, unless a flush
+  // has to succeed first (FlushRetry).
   void MarkCopied(FollowedPartition& partition);
   // Call when its records in the response are damaged. Fetches them again (FT-32). After several such responses in a
   // row the leader's own log must be damaged, which counts as a failure.

@@ -92,6 +92,11 @@ bool LogMaintenance::IsFlushing(const PartitionLog& log) const {
 }
 
 bool LogMaintenance::WatchFlushTime(const FollowedPartition& partition) {
+  if (partition.flush_retry != FlushRetry::kNone && partition.log().failure().ok()) {
+    flushed_by_time_.insert(partition.name());
+    return partition.flush_retry == FlushRetry::kDue;
+  }
+
   const TimePoint deadline = partition.log().FlushDeadline(partition.log().log_end_offset());
   if (deadline == TimePoint::max() || deadline == TimePoint::min()) return false;
   flushed_by_time_.insert(partition.name());
@@ -100,9 +105,15 @@ bool LogMaintenance::WatchFlushTime(const FollowedPartition& partition) {
 
 void LogMaintenance::StartTimedFlushes(const FlushEnded& ended) {
   next_flush_look_ = config_.clock->Now() + kFlushLook;
-  for (const TopicPartition& name : std::exchange(flushed_by_time_, {}))
-    if (FollowedPartition* const partition = partitions_.Find(name); partition != nullptr && !partition->fetch.failed)
+  for (const TopicPartition& name : std::exchange(flushed_by_time_, {})) {
+    FollowedPartition* const partition = partitions_.Find(name);
+    if (partition == nullptr) continue;
+    if (partition->flush_retry == FlushRetry::kAfterWrite) {
+      WatchFlushTime(*partition);
+    } else if (partition->flush_retry == FlushRetry::kDue || !partition->fetch.failed) {
       FlushIfDue(*partition, ended);
+    }
+  }
 }
 
 // What an fsync under way does not include is due again with the next write.
@@ -130,7 +141,14 @@ asio::awaitable<void> LogMaintenance::Flush(PartitionLog& log, std::shared_ptr<a
 }
 
 void LogMaintenance::OnFlushed(FollowedPartition& partition, const absl::Status& flushed) {
-  if (!flushed.ok() && !partition.fetch.failed) partitions_.MarkFailed(partition, flushed);
+  const bool was_retry = partition.flush_retry == FlushRetry::kDue;
+  partition.flush_retry = flushed.ok() ? FlushRetry::kNone : FlushRetry::kAfterWrite;
+  if (!flushed.ok()) {
+    if (was_retry || !partition.fetch.failed) partitions_.MarkFailed(partition, flushed);
+    WatchFlushTime(partition);
+  } else if (was_retry) {
+    partitions_.MarkCopied(partition);
+  }
   partitions_.Publish(partition);
 }
 

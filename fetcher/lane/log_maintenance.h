@@ -69,7 +69,7 @@ class LogMaintenance {
 
  private:
   asio::awaitable<void> Flush(PartitionLog& log, std::shared_ptr<absl::Status> flushed);
-  // Returns true if flush.ms wants a flush of the log now. If it wants one later, StartTimedFlushes looks again.
+  // Returns true if flush.ms or a retry needs a flush now. If one is needed later, StartTimedFlushes looks again.
   bool WatchFlushTime(const FollowedPartition& partition);
   void Maintain(FollowedPartition& partition);
   FollowedPartition* BeingCompacted();                              // nullptr: none of this lane
@@ -85,7 +85,7 @@ class LogMaintenance {
   SegmentFileDeleter deleter_;
   std::vector<TopicPartition> to_maintain_, to_compact_;  // logs still to do in this round
   TimePoint next_maintenance_ = TimePoint::min(), next_compaction_ = TimePoint::min();
-  std::set<TopicPartition> flushed_by_time_;  // logs with unflushed records and a flush.ms
+  std::set<TopicPartition> flushed_by_time_;  // logs with unflushed records and a flush.ms, or a failed flush
   TimePoint next_flush_look_ = TimePoint::min();
 };
 

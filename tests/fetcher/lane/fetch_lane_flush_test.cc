@@ -98,5 +98,38 @@ TEST_F(FetchLaneFlushTest, AStopWaitsForTheFsync) {
   EXPECT_THAT(events_.failed, IsEmpty());
 }
 
+class FetchLaneFailedFlushTest : public LaneFixture {
+ protected:
+  // The directory of kP0 is away for two flushes, while appends to its open segment succeed.
+  void SetUp() override {
+    log_config_.flush_bytes_max = 1;
+    Fill(kP0, Batch(0, 1));
+    StartWith({kP0, kP1});
+    const std::filesystem::path home = directory_.path() / kP0.ToString(), away = directory_.path() / "away";
+    std::filesystem::rename(home, away);
+    for (const int64_t offset : {1, 2}) {
+      Serve({{{.partition = kP0, .records = Batch(offset, 1), .high_watermark = offset + 1}}});
+      ASSERT_EQ(End(kP0), offset + 1);
+      Serve({});  // the fetch that was under way
+      PollUntilAskedAt(kP0, offset + 1);
+    }
+    ASSERT_THAT(events_.failed, SizeIs(2));
+    ASSERT_THAT(events_.recovered, IsEmpty());
+    std::filesystem::rename(away, home);
+  }
+};
+
+TEST_F(FetchLaneFailedFlushTest, APartitionRecoversOnlyOnceAFlushSucceeds) {
+  Serve({{{.partition = kP0, .records = Batch(3, 1), .high_watermark = 4}}});
+  EXPECT_THAT(events_.recovered, SizeIs(1));
+  EXPECT_EQ(Progress(kP0)->recovery_point.load(), 4);
+}
+
+TEST_F(FetchLaneFailedFlushTest, TheFlushIsRetriedWithoutNewRecords) {
+  Serve({{{.partition = kP0, .high_watermark = 3}}});
+  ServeUntil([this] { return !events_.recovered.empty(); });
+  EXPECT_EQ(Progress(kP0)->recovery_point.load(), 3);
+}
+
 }  // namespace
 }  // namespace slipstream
