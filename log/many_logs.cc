@@ -1,8 +1,15 @@
 #include "log/many_logs.h"
 
+#include "log/io/kernel_version.h"
 #include "log/status.h"
 
 namespace slipstream {
+
+bool SyncsTogether(size_t logs) { return SyncsTogetherOn(KernelRelease(), logs); }
+
+bool SyncsTogetherOn(absl::string_view kernel_release, size_t logs) {
+  return logs >= kManyLogs && !IsKernelOlder(kernel_release, {5, 8});
+}
 
 absl::Status SaveEpochsTogether(const std::vector<LeaderEpochCache*>& caches, File& file_system) {
   for (LeaderEpochCache* cache : caches) SLIP_RETURN_IF_ERROR(cache->BeginSave());

@@ -19,6 +19,12 @@ namespace slipstream {
 // From this many logs on a sync of the file system is worth it.
 inline constexpr size_t kManyLogs = 64;
 
+// Returns true if this number of logs should share syncs of the file system. Always false before Linux 5.8, where
+// syncfs hides write errors.
+bool SyncsTogether(size_t logs);
+// Decides for the given kernel, such as "5.4.0-150-generic".
+bool SyncsTogetherOn(absl::string_view kernel_release, size_t logs);
+
 // Saves all caches by two syncs. `file_system` is any file on their file system that was opened before they were
 // changed: a sync reports only writes that failed since. After an error some caches may be saved. Blocking.
 absl::Status SaveEpochsTogether(const std::vector<LeaderEpochCache*>& caches, File& file_system);

@@ -1,6 +1,7 @@
 #include "log/io/page_cache.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -14,7 +15,6 @@
 namespace slipstream {
 namespace {
 
-constexpr uint64_t kCachePageBytes = 4096;
 constexpr size_t kScratchBytes = 128 << 10;
 // Without cachestat only some bytes are asked for. The system reads and forgets neighbouring pages together.
 constexpr uint64_t kSampleBytes = 128 << 10;
@@ -35,6 +35,11 @@ bool WouldWait(int descriptor, uint64_t at) {
   return ::preadv2(descriptor, &into, 1, static_cast<off_t>(at), RWF_NOWAIT) < 0 && errno == EAGAIN;
 }
 
+bool IsAtEndOfFile(int descriptor, off_t at) {
+  struct stat info {};
+  return ::fstat(descriptor, &info) == 0 && at >= info.st_size;
+}
+
 }  // namespace
 
 bool IsInPageCache(int descriptor, FilePosition at, uint64_t bytes) {
@@ -43,10 +48,11 @@ bool IsInPageCache(int descriptor, FilePosition at, uint64_t bytes) {
   if (WouldWait(descriptor, at.value + bytes - 1)) return false;
   static std::atomic<bool> counts_pages = true;  // false: an old kernel, or a container that forbids the call
   if (counts_pages.load(std::memory_order_relaxed)) {
-    const uint64_t first = at.value / kCachePageBytes, end = (at.value + bytes - 1) / kCachePageBytes + 1;
-    const CacheRange range{first * kCachePageBytes, (end - first) * kCachePageBytes};
+    static const auto page_bytes = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));  // up to 64 KiB on arm64
+    const CacheRange range{at.value, bytes};
     CacheCounts counts{};
-    if (::syscall(kCacheStat, descriptor, &range, &counts, 0U) == 0) return counts.cached >= end - first;
+    if (::syscall(kCacheStat, descriptor, &range, &counts, 0U) == 0)
+      return counts.cached >= CountPagesTouched(at, bytes, page_bytes);
     counts_pages.store(errno != ENOSYS && errno != EPERM, std::memory_order_relaxed);
   }
   for (uint64_t done = 0; done < bytes; done += kSampleBytes)
@@ -69,6 +75,31 @@ int ReadIntoPageCache(int descriptor, FilePosition at, uint64_t bytes) {
     bytes -= static_cast<uint64_t>(got);
   }
   return 0;
+}
+
+std::optional<size_t> ReadFromPageCache(int descriptor, std::span<std::byte> into, FilePosition at,
+                                        std::atomic<bool>& lacks_nowait) {
+  size_t done = 0;
+  while (done < into.size()) {
+    const iovec rest{.iov_base = into.data() + done, .iov_len = into.size() - done};
+    const auto from = static_cast<off_t>(at.value + done);
+    const bool is_plain = lacks_nowait.load(std::memory_order_relaxed);
+    const ssize_t got = is_plain ? ::pread(descriptor, rest.iov_base, rest.iov_len, from)
+                                 : ::preadv2(descriptor, &rest, 1, from, RWF_NOWAIT);
+
+    if (got > 0) {
+      done += static_cast<size_t>(got);
+    } else if (got == 0) {
+      // With RWF_NOWAIT, Linux 5.9 and 5.10 may return 0 before the end of the file.
+      if (is_plain || IsAtEndOfFile(descriptor, from)) break;
+      return std::nullopt;
+    } else if (errno == EOPNOTSUPP && !is_plain) {
+      lacks_nowait.store(true, std::memory_order_relaxed);
+    } else if (errno != EINTR) {
+      return std::nullopt;
+    }
+  }
+  return done;
 }
 
 }  // namespace slipstream

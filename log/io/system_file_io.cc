@@ -8,11 +8,11 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
+#include <atomic>
 #include <cerrno>
-#include <cstring>
 #include <system_error>
 
+#include "log/io/direct_alignment.h"
 #include "log/io/errno_meaning.h"
 #include "log/io/file_io.h"
 #include "log/io/file_owner.h"
@@ -28,23 +28,6 @@ constexpr mode_t kFileMode = 0640;
 constexpr mode_t kDirectoryMode = 0750;
 constexpr size_t kReadBytes = 64 << 10;
 
-// Debian 12's headers do not know STATX_DIOALIGN (Linux 6.1) yet.
-constexpr unsigned kStatxDioAlign = 0x2000;
-constexpr size_t kDioMemAlignAt = 152, kDioOffsetAlignAt = 156;
-
-std::optional<DirectAlignment> AskDirectAlignment(const std::filesystem::path& path) {
-  struct statx info {};
-  if (::statx(AT_FDCWD, path.c_str(), 0, kStatxDioAlign, &info) != 0 || (info.stx_mask & kStatxDioAlign) == 0)
-    return std::nullopt;
-  const ByteSpan raw = std::as_bytes(std::span(&info, 1));
-  DirectAlignment alignment;
-  std::memcpy(&alignment.memory, raw.subspan(kDioMemAlignAt).data(), sizeof(alignment.memory));
-  std::memcpy(&alignment.file, raw.subspan(kDioOffsetAlignAt).data(), sizeof(alignment.file));
-  const auto usable = [](uint32_t value) { return std::has_single_bit(value) && value <= kDirectAlignmentMax; };
-  if (!usable(alignment.memory) || !usable(alignment.file)) return std::nullopt;
-  return alignment;
-}
-
 class SystemFile final : public File {
  public:
   SystemFile(int descriptor, std::filesystem::path path) : descriptor_(descriptor), path_(std::move(path)) {}
@@ -57,6 +40,10 @@ class SystemFile final : public File {
 
   absl::StatusOr<size_t> ReadAt(std::span<std::byte> into, FilePosition at) override {
     return ReadFrom(descriptor_, into, at, /*unit=*/1);
+  }
+
+  std::optional<size_t> ReadCachedAt(std::span<std::byte> into, FilePosition at) override {
+    return ReadFromPageCache(descriptor_, into, at, lacks_nowait_);
   }
 
   absl::Status WriteAt(ByteSpan bytes, FilePosition at) override {
@@ -93,7 +80,7 @@ class SystemFile final : public File {
   std::optional<DirectAlignment> PrepareDirect() override {
     if (!direct_asked_) {
       direct_asked_ = true;
-      alignment_ = AskDirectAlignment(path_);
+      alignment_ = AskDirectAlignment(descriptor_);
       if (alignment_) direct_ = ::open(path_.c_str(), O_RDWR | O_DIRECT | O_CLOEXEC | O_NOFOLLOW);
       if (direct_ < 0) alignment_.reset();
     }
@@ -112,7 +99,10 @@ class SystemFile final : public File {
       for (const ByteSpan part : parts)
         if (!part.empty()) pieces[count++] = {const_cast<std::byte*>(part.data()), part.size()};
       if (count == 0) return absl::OkStatus();
-      const ssize_t put = ::pwritev(direct_, pieces.data(), count, static_cast<off_t>(at.value));
+      ssize_t put = ::pwritev(direct_, pieces.data(), count, static_cast<off_t>(at.value));
+      // Some file systems allow opening a file with O_DIRECT, but refuse the write.
+      if (put < 0 && (errno == EINVAL || errno == EOPNOTSUPP))
+        put = ::pwritev(descriptor_, pieces.data(), count, static_cast<off_t>(at.value));
       if (put < 0 && errno == EINTR) continue;
       if (put <= 0) return ErrnoToStatus(put < 0 ? errno : EIO, "write", path_);
       at = at + static_cast<uint64_t>(put);
@@ -179,6 +169,7 @@ class SystemFile final : public File {
 
   int descriptor_;
   std::filesystem::path path_;
+  std::atomic<bool> lacks_nowait_ = false;  // see ReadFromPageCache
   bool direct_asked_ = false;
   int direct_ = -1;
   std::optional<DirectAlignment> alignment_;
