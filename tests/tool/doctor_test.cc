@@ -16,6 +16,7 @@
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/disk_checks.h"
 #include "tool/doctor/system_checks.h"
 
 namespace slipstream {
@@ -126,6 +127,15 @@ TEST(DoctorRequestsTest, ALackingRequestFailsOnlyTheUseThatNeedsIt) {
   const Finding finding = FindLackingRequests(ClusterUse::kMirrorTarget, offers).at(0);
   EXPECT_EQ(finding.health, Health::kFailed);
   EXPECT_THAT(finding.text, HasSubstr("lacks Produce version 3 (Kafka 0.11): mirror"));
+}
+
+TEST(DiskWritesTest, NamesTheWayOfWriting) {
+  EXPECT_EQ(CheckDiskWrites("/d", WriteMode::kAuto, true, true).text,
+            "/d is written directly while catching up, with io_uring");
+  EXPECT_THAT(CheckDiskWrites("/d", WriteMode::kAuto, false, false).text,
+              AllOf(HasSubstr("page cache (its file system"), HasSubstr("with threads")));
+  EXPECT_THAT(CheckDiskWrites("/d", WriteMode::kBuffered, true, true).text, HasSubstr("page cache (log.write.mode)"));
+  EXPECT_EQ(CheckDiskWrites("/d", WriteMode::kDirect, false, true).health, Health::kFailed);
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "log/io/direct_alignment.h"
 #include "log/io/file_io.h"
 #include "log/io/file_owner.h"
 #include "tool/output/amounts.h"
@@ -58,6 +59,8 @@ class UnnamedFile {
     }
     return ::fdatasync(descriptor_) == 0 ? 0 : errno;
   }
+
+  bool AllowsDirectWrites() const { return AskDirectAlignment(descriptor_).has_value(); }
 
  private:
   explicit UnnamedFile(int descriptor) : descriptor_(descriptor) {}
@@ -120,7 +123,8 @@ void CheckOwner(const std::filesystem::path& directory, const ReportFinding& rep
 
 }  // namespace
 
-void CheckDisk(const std::filesystem::path& log_dir, int64_t segment_bytes, const ReportFinding& report) {
+void CheckDisk(const std::filesystem::path& log_dir, const LogConfig& config, bool has_ring,
+               const ReportFinding& report) {
   const std::filesystem::path directory = NearestExisting(log_dir);
   CheckOwner(directory, report);
   const absl::StatusOr<DiskSpace> space = SpaceOf(directory);
@@ -151,7 +155,7 @@ void CheckDisk(const std::filesystem::path& log_dir, int64_t segment_bytes, cons
     written += bytes.size();
     taken = std::chrono::steady_clock::now() - start;
   }
-  const bool little = space->free < static_cast<double>(segment_bytes);
+  const bool little = space->free < static_cast<double>(config.segment_bytes);
   report({.check = "disk space",
           .health = little ? Health::kWarning : Health::kOk,
           .text = absl::StrCat(log_dir.string(), " has ", space->ToString(),
@@ -162,6 +166,22 @@ void CheckDisk(const std::filesystem::path& log_dir, int64_t segment_bytes, cons
           .health = slow ? Health::kWarning : Health::kOk,
           .text = absl::StrCat(log_dir.string(), " takes ", HumanBytes(speed), "/s",
                                slow ? ": copying cannot be faster than that; look for a busy or failing disk" : "")});
+  report(CheckDiskWrites(log_dir, config.write_mode, file->AllowsDirectWrites(), has_ring));
+}
+
+Finding CheckDiskWrites(const std::filesystem::path& log_dir, WriteMode mode, bool has_direct, bool has_ring) {
+  if (mode == WriteMode::kDirect && !has_direct)
+    return {.check = "disk writes",
+            .health = Health::kFailed,
+            .text = absl::StrCat("log.write.mode is direct, but the file system of ", log_dir.string(),
+                                 " has no direct writes: set it to auto")};
+
+  const char* way = "through the page cache (log.write.mode)";
+  if (mode == WriteMode::kDirect) way = "directly";
+  if (mode == WriteMode::kAuto)
+    way = has_direct ? "directly while catching up" : "through the page cache (its file system has no direct writes)";
+  return {.check = "disk writes",
+          .text = absl::StrCat(log_dir.string(), " is written ", way, ", with ", has_ring ? "io_uring" : "threads")};
 }
 
 }  // namespace slipstream

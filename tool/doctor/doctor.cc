@@ -231,10 +231,11 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   DoctorReport report(flags.format);
   const ReportFinding add = [&report](const Finding& finding) { report.Add(finding); };
   add(CheckKernel());
-  add(CheckIoUring());
+  const Finding ring = CheckIoUring();
+  add(ring);
   add(CheckOpenFiles(OpenFilesLimit(), 0));
   for (const std::filesystem::path& log_dir : settings.logs.log_dirs)
-    CheckDisk(log_dir, settings.logs.log.segment_bytes, add);
+    CheckDisk(log_dir, settings.logs.log, /*has_ring=*/ring.health == Health::kOk, add);
   if (!settings.follow.bootstrap.empty()) CheckCluster(settings.follow, TopicChoiceOf(settings), add);
   return report.Finish();
 }

@@ -1,20 +1,17 @@
 #include "tool/doctor/system_checks.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 #include <sys/resource.h>
-#include <sys/utsname.h>
 
 #include <algorithm>
 #include <fstream>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "log/io/io_ring.h"
+#include "log/io/kernel_version.h"
 #include "log/io/open_files.h"
 
 namespace slipstream {
@@ -35,19 +32,7 @@ std::string ReadProc(const char* path, absl::string_view name) {
   return "";
 }
 
-std::string KernelRelease() {
-  utsname names{};
-  (void)::uname(&names);  // fails only for a bad address
-  return names.release;
-}
-
-// Returns false also for a release that cannot be read.
-bool IsTooOldForOurRings(absl::string_view release) {
-  const std::vector<absl::string_view> numbers = absl::StrSplit(release, absl::ByAnyChar(".-"));
-  std::pair<int, int> version;
-  return numbers.size() >= 2 && absl::SimpleAtoi(numbers[0], &version.first) &&
-         absl::SimpleAtoi(numbers[1], &version.second) && version < kKernelWithOurRings;
-}
+bool IsTooOldForOurRings(absl::string_view release) { return IsKernelOlder(release, kKernelWithOurRings); }
 
 }  // namespace
 
