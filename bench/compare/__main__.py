@@ -3,26 +3,28 @@
 usage: scripts/compare KIND [FLAGS]
        scripts/compare KIND --help
 
-  follow   how fast a follower catches up, beside Kafka's follower
-  idle     one busy partition beside thousands of idle ones, beside Kafka's follower
-  lag      partitions in sync while another one catches up, with and without a throttle
-  acks     how long acks=all takes between two processes, beside two Kafka brokers
-  many     thousands of partitions of three brokers: start, stop, and a leader that dies
-  mirror   from cluster to cluster, beside MirrorMaker 2 and a client in Go
-  far      between regions, over a line that delays IP packets, beside the same two and a bare TCP stream
-  link     another name for far
-  audit    the audit of 10,000 partitions and 1,000 groups over that line: seconds, requests and round trips
-  large    a large cluster: quiet partitions, thousands of groups, slow brokers, cores, 50,000 partitions
-  codecs   a mirror of small compressed batches, beside MirrorMaker 2 and a client in Go
-  tls      CPU time over SASL_SSL and without it, beside the same two
-  backup   into an S3 server and back, beside follow and other programs
-  restore  into a cluster, beside mirror and other programs; backups with millions of ranges
-  resume   a mirror that starts again over 10,000 idle partitions, beside another program
-  start    a broker with 1,000 partitions, beside Kafka's
-  growth   CPU time and memory with ten times the partitions, topics, groups and more
-  limits   how much one costly request delays another client
-  disk     appending and recovery, beside fio and bare writes
-  page     measures all tables of docs/develop/performance.md with the flags of a release, and writes them
+  follow       how fast a follower catches up, beside Kafka's follower
+  idle         one busy partition beside thousands of idle ones, beside Kafka's follower
+  lag          partitions in sync while another one catches up, with and without a throttle
+  acks         how long acks=all takes between two processes, beside two Kafka brokers
+  replication  lead, join and the library under production load, beside three Kafka brokers
+  many         thousands of partitions of three brokers: start, stop, and a leader that dies
+  mirror       from cluster to cluster, beside MirrorMaker 2 and a client in Go
+  far          between regions, over a line that delays IP packets, beside the same two and a bare TCP stream
+  link         another name for far
+  audit        the audit of 10,000 partitions and 1,000 groups over that line: seconds, requests and round trips
+  large        a large cluster: quiet partitions, thousands of groups, slow brokers, cores, 50,000 partitions
+  codecs       a mirror of small compressed batches, beside MirrorMaker 2 and a client in Go
+  tls          CPU time over SASL_SSL and without it, beside the same two
+  backup       into an S3 server and back, beside follow and other programs
+  restore      into a cluster, beside mirror and other programs; backups with millions of ranges
+  resume       a mirror that starts again over 10,000 idle partitions, beside another program
+  start        a broker with 1,000 partitions, beside Kafka's
+  growth       CPU time and memory with ten times the partitions, topics, groups and more
+  limits       how much one costly request delays another client
+  disk         appending and recovery, beside fio and bare writes
+  targets      measures the targets of bench/targets.toml, and prints met or missed for each
+  page         measures all tables of docs/develop/performance.md with the flags of a release, and writes them
 
 The code of each kind is in bench/compare/. What is missing is installed and built first.
 """

@@ -1,0 +1,62 @@
+"""Measures brokers under production load: `lead`, `join` and the library, beside warm Kafka brokers.
+
+The brokers of `join` have a Kafka controller. The library runs in examples/go-broker, which needs Go. A measurement that fails does not
+end the others, and the exit code is then 1.
+
+At a fixed rate, a delay lasts from when a record was due until its confirmation ("ack"), or until a consumer has it. So a stall counts for
+each record that it holds up. CPU time is that of all brokers unless one is named, and 100 % are one core. It leaves out the compilers of
+JVMs. "JIT %" shows them: above 20, Kafka was not warm.
+"""
+
+import argparse
+import os
+import pathlib
+
+from bench.compare.comparison import build, build_program, report
+from bench.compare.replication import cpu, disturbed, follower, java, memory, rf3, serving
+from bench.compare.replication.results import Results, Row, shown
+from bench.compare.replication.testbed import OTHER_LEAD, Job, add_testbed_arguments, run_jobs
+from bench.compare.replication.trial import KINDS, LIBRARY
+
+CASES = {case.name: case for case in (serving.CASE, rf3.CASE, cpu.CASE, disturbed.CASE, java.CASE, follower.CASE, memory.CASE)}
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.epilog = "cases:\n" + "\n".join(f"  {name:11}{case.title}" for name, case in CASES.items())
+    parser.add_argument("--only", action="append", choices=CASES, metavar="CASE", help="measure only this case; can be repeated")
+    parser.add_argument("--who", action="append", choices=KINDS, help="measure only this kind of broker; can be repeated")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="measure another slipstream program too, as a further lead")
+    add_testbed_arguments(parser)
+
+
+def report_job(job: Job, results: Results, options: argparse.Namespace) -> None:
+    """Prints the table of a case, and below it why rows are missing."""
+    rows = [Row(job.case.name, shape, who) for shape in job.shapes for who in job.who]
+    cells = [[row.shape, row.who, *(shown(results.medians[row].get(column)) for column in job.case.columns)]
+             for row in rows if row in results.medians]
+    report(f"{job.case.name}: {job.case.title}. Scale {options.scale:g}, median of {options.rounds}, {os.cpu_count()} cores shared by all",
+           ["shape", "broker", *job.case.columns], cells)
+
+    missing: dict[tuple[str, str], list[str]] = {}
+    for row in rows:
+        if row in results.reasons:
+            missing.setdefault((row.who, results.reasons[row]), []).append(row.shape)
+    for (who, reason), shapes in missing.items():
+        which = "" if len(shapes) == len(job.shapes) else f" ({'; '.join(shapes)})"
+        print(f"{who}{which}: {reason}\n")
+
+
+def main(options: argparse.Namespace) -> None:
+    who = [OTHER_LEAD] * bool(options.beside) + [kind for kind in KINDS if kind in (options.who or KINDS)]
+    build_program("build", "kafka")
+    if LIBRARY in who and "SLIPSTREAM" not in os.environ:
+        build("slipstream_c")
+
+    jobs, results = [Job(case, case.shapes, who) for name, case in CASES.items() if name in (options.only or CASES)], Results()
+    try:
+        run_jobs(jobs, options, results, options.beside and options.beside.resolve())
+    finally:
+        for job in jobs:
+            report_job(job, results, options)
+    if results.failures:
+        raise SystemExit(f"scripts/compare replication: failed: {'; '.join(dict.fromkeys(results.failures))}")

@@ -1,0 +1,53 @@
+"""How long the producers of a Kafka leader wait, with Kafka or `join` as its follower."""
+
+import contextlib
+from collections.abc import Iterator
+
+from bench.compare.comparison import settle
+from bench.compare.copies import MB
+from bench.compare.replication.batches import batch_of
+from bench.compare.replication.cluster import Cluster
+from bench.compare.replication.measuring import DELAYS, measure_delays, measure_rate
+from bench.compare.replication.producers import flood, steady
+from bench.compare.replication.results import Figures
+from bench.compare.replication.starters import FIRST_JOINED_ID, joined
+from bench.compare.replication.trial import JOIN, KAFKA, LEAD, LIBRARY, Case, Trial
+
+FIXED, HIGHEST = SHAPES = ("5,000 records/s", "highest rate")
+
+
+@contextlib.contextmanager
+def joined_follower(trial: Trial, cluster: Cluster) -> Iterator[int]:
+    with joined(trial.directory, cluster.controller, FIRST_JOINED_ID, "standby") as (node, process):
+        cluster.nodes[node.id] = node
+        try:
+            yield node.id
+        finally:
+            del cluster.nodes[node.id]
+            process.terminate()  # after a kill, the next cases would find it in the metadata
+
+
+def measure(trial: Trial, cluster: Cluster, follower: int) -> None:
+    def fixed() -> Figures:
+        settle(50 * MB * trial.scale)
+        return measure_delays(cluster, topic, steady(topic, 5000), trial.pause(3), follower)
+
+    def highest() -> Figures:
+        settle(200 * MB * trial.scale)
+        return measure_rate(cluster, flood(topic, batch_of(1), 250), trial.seconds(3), follower)
+
+    with cluster.topic([[1, follower]] * trial.partitions(1000)) as topic:
+        trial.warm_up(fixed, 6)
+        trial.measure(cluster, FIXED, fixed)
+        trial.measure(cluster, HIGHEST, highest)
+
+
+def run(trial: Trial, cluster: Cluster) -> None:
+    for who in trial.who:
+        with trial.only(who).part(*SHAPES), joined_follower(trial, cluster) if who == JOIN else contextlib.nullcontext(2) as follower:
+            measure(trial.only(who), cluster, follower)
+
+
+CASE = Case("follower", "the one follower of a Kafka leader with 1,000 busy partitions, acks=all, records of 1 KB", run, SHAPES,
+            ("MB/s", *DELAYS, "samples", "leader CPU %", "follower CPU us/batch", "JIT %"), contenders=(JOIN, KAFKA),
+            left_out=dict.fromkeys((LEAD, LIBRARY), "only join can be in the ISR of a Kafka leader"))

@@ -1,0 +1,71 @@
+"""Runs the library in the three brokers of examples/go-broker. Their figures include the example's Go code."""
+
+import contextlib
+import os
+import pathlib
+import subprocess
+import zlib
+from collections.abc import Iterator, Mapping
+
+from bench.compare.comparison import ROOT
+from bench.compare.copies import running
+from bench.compare.replication.cluster import Cluster, LeftOut, Node, Placement
+from bench.compare.replication.loads import Topic
+from bench.compare.replication.starters import OWN_SESSION
+from tests.kafka.go_cluster import BROKERS, GoCluster
+from tests.support.kafka_wire import array, int16, int32
+from tests.support.program_runs import Slipstream, program
+
+PARTITIONS_MAX = 1000  # of a topic of the example
+
+
+class LibraryCluster(Cluster):
+    def _create(self, name: str, placement: Placement, settings: Mapping[str, object]) -> Topic:
+        """The example spreads the leaders itself. If one broker is to lead, the topic gets three times the partitions, and two thirds stay idle."""
+        leaders, replicas = {each[0] for each in placement}, len(placement[0])
+        partitions = len(placement) * len(BROKERS) // len(leaders)
+        if settings:
+            raise LeftOut("the Go example has no topic settings")
+        if replicas == 1:
+            raise LeftOut("the Go example has no topics with one replica, and no reassignments")
+        if partitions > PARTITIONS_MAX:
+            raise LeftOut(f"in the Go example a broker leads at most {PARTITIONS_MAX // len(BROKERS)} partitions of a topic")
+
+        self._request_topic(name, int32(partitions) + int16(replicas) + array([]) + array([]))
+        self._wait_for_isr(name, replicas)
+        return Topic(name, {partition: self.nodes[each.leader].address for partition, each in enumerate(self._client.topics()[name])
+                            if each.leader in leaders})
+
+    def _delete(self, name: str) -> None:
+        """The example deletes no topics. They stay idle until the case ends."""
+
+
+def build_example(programs: pathlib.Path) -> None:
+    """Links to the library that was built or installed with the program. An installation would need a build of all targets."""
+    folder = program().parent
+    libraries = [*folder.glob("libslipstream.so"), *folder.parent.glob("lib*/libslipstream.so"), *folder.parent.glob("lib/*/libslipstream.so")]
+    if not libraries:
+        raise LeftOut(f"{folder} has no libslipstream.so; build the target slipstream_c")
+
+    # Go's cache does not see a header change, but it sees flags.
+    headers = zlib.crc32(b"".join(path.read_bytes() for path in sorted((ROOT / "include").rglob("*.h"))))
+    environment = {"PKG_CONFIG": "true", "GOFLAGS": "-mod=readonly -buildvcs=false", "CGO_CFLAGS": f"-O2 -I{ROOT}/include -DHEADERS={headers}",
+                   "CGO_LDFLAGS": f"-L{libraries[0].parent} -lslipstream -Wl,-rpath,{libraries[0].parent}"}
+    subprocess.run(["go", "build", "-o", f"{programs}/", "./broker", "./controller"], cwd=ROOT / "examples" / "go-broker",
+                   env=os.environ | environment, check=True)
+
+
+@contextlib.contextmanager
+def library_cluster(directory: pathlib.Path, brokers: int) -> Iterator[Cluster]:
+    """Keeps the programs beside `directory`, for the next cluster."""
+    if brokers != len(BROKERS):
+        raise LeftOut("the Go example cannot run as one broker")
+    programs = directory.parent / "go-broker"
+    build_example(programs)
+
+    with contextlib.ExitStack() as stack:
+        def start(*flags: object, command: pathlib.Path) -> Slipstream:
+            return stack.enter_context(running(directory, [*OWN_SESSION, command, *flags]))
+
+        go = GoCluster(start, programs, directory)
+        yield LibraryCluster(go.address(0), [Node(broker, go.address(broker), go.runs[broker].process.pid, go.dir(broker)) for broker in BROKERS])

@@ -1,0 +1,68 @@
+"""Reads bench/targets.toml, and finds the measurements that its targets need."""
+
+import tomllib
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from bench.compare import replication
+from bench.compare.comparison import ROOT
+from bench.compare.replication.testbed import Job
+from bench.compare.replication.trial import KINDS
+from bench.compare.targets import catch_up, idle, mirror
+
+PATH = ROOT / "bench" / "targets.toml"
+# In the order in which they run. idle is last, so that no case waits for the deletion of its partitions.
+CASES = replication.CASES | {case.name: case for case in (catch_up.CASE, mirror.CASE, idle.CASE)}
+
+
+class Target(NamedTuple):
+    """The file's first lines explain the fields."""
+
+    name: str
+    group: str
+    case: str
+    shapes: Sequence[str]
+    figure: str
+    who: str
+    peer: str
+    at_most: float | None = None
+    at_least: float | None = None
+
+
+def check(target: Target) -> None:
+    def require(what: str, values: Sequence[str], known: Sequence[str]) -> None:
+        for value in values or [""]:
+            if value not in known:
+                raise ValueError(f"no {what} '{value}'; there are: {'; '.join(known)}")
+
+    require("case", [target.case], list(CASES))
+    case = CASES[target.case]
+    require("shape", target.shapes, case.shapes)
+    require("figure", [target.figure], case.columns)
+    require("contender", [target.who, target.peer], case.contenders or KINDS)
+
+    bounds = [bound for bound in (target.at_most, target.at_least) if bound is not None]
+    if len(bounds) != 1 or not isinstance(bounds[0], int | float) or bounds[0] <= 0:
+        raise ValueError("give either at_most or at_least, as a number above 0")
+
+
+def parse(text: str) -> list[Target]:
+    """Raises ValueError for a mistake, so that it shows before the measurements."""
+    targets = []
+    for name, fields in tomllib.loads(text).items():
+        try:
+            targets.append(Target(name, **fields))
+            check(targets[-1])
+        except (TypeError, ValueError) as error:
+            raise ValueError(f"target {name}: {error}") from None
+    return targets
+
+
+def jobs_for(targets: Sequence[Target]) -> list[Job]:
+    """Returns one job for each case that is needed, so targets share their measurements."""
+    jobs = []
+    for name, case in CASES.items():
+        if own := [target for target in targets if target.case == name]:
+            shapes = [shape for shape in case.shapes if any(shape in target.shapes for target in own)]
+            jobs.append(Job(case, shapes, list(dict.fromkeys(who for target in own for who in (target.who, target.peer)))))
+    return jobs

@@ -1,0 +1,45 @@
+"""Decides whether a target is met in one of its shapes."""
+
+from typing import NamedTuple
+
+from bench.compare.replication.results import Results, Row, shown
+from bench.compare.targets.target_file import Target
+
+MET, MISSED, NOT_MEASURED = "met", "missed", "not measured"
+
+
+class Verdict(NamedTuple):
+    """A row of the final table."""
+
+    target: str
+    shape: str
+    figure: str
+    ours: str
+    peer: str
+    ratio: str
+    bound: str
+    verdict: str
+
+    def __str__(self) -> str:
+        return f"{self.verdict}: {self.target} ({self.shape}): {self.figure}: {self.ours}, {self.peer}; ratio {self.ratio}, {self.bound}"
+
+
+def rows_of(target: Target, shape: str) -> list[Row]:
+    return [Row(target.case, shape, who) for who in (target.who, target.peer)]
+
+
+def judge(target: Target, shape: str, results: Results) -> Verdict:
+    ours, peers = (results.medians.get(row, {}).get(target.figure) for row in rows_of(target, shape))
+    if ours is None or not peers:
+        ratio, verdict = "-", NOT_MEASURED
+    else:
+        is_met = (target.at_least or 0) <= ours / peers <= (target.at_most or float("inf"))
+        ratio, verdict = f"{ours / peers:.3f}", MET if is_met else MISSED
+
+    bound = f"at most {target.at_most}" if target.at_most else f"at least {target.at_least}"
+    return Verdict(target.name, shape, target.figure, f"{target.who} {shown(ours)}", f"{target.peer} {shown(peers)}", ratio, bound, verdict)
+
+
+def jit_percent(target: Target, shape: str, results: Results) -> float:
+    """Returns how much of a core Kafka's compilers used in the colder of the two measurements."""
+    return max(results.medians.get(row, {}).get("JIT %", 0) for row in rows_of(target, shape))
