@@ -55,6 +55,7 @@ absl::Status Broker::OpenParts(FileIo& files, const BrokerConfig& config) {
   } else {
     SLIP_ASSIGN_OR_RETURN(catalog_, TopicCatalog::Open(*logs_, files, log_dir));
   }
+  catalog_->SetRecentBytesMax(config.recent_bytes_max);
   maintenance_ = std::make_unique<LedLogMaintenance>(io_, queue_, *logs_, *catalog_, config.compaction, notice_);
   service_ = std::make_unique<LeaderService>(
       *catalog_, queue_, MetadataConfig{.advertised = {}, .broker = config.id, .auto_create = config.auto_create},

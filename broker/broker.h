@@ -32,6 +32,7 @@ struct BrokerConfig {
   bool ends_if_a_log_dir_fails = true;                   // Run returns an error once a log dir is offline
   bool outlives_a_log_dir = false;                       // ... but only once all of them are
   bool keeps_logs_without_id = false;  // a member's log without a topic id gets that of its first state
+  size_t recent_bytes_max = RecentBatches::kDefaultBudgetBytes;
 };
 
 // Used on the thread of its io_context.

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "broker/partition/in_sync_replicas.h"
 #include "broker/partition/partition_use.h"
 #include "broker/partition/partition_watchers.h"
+#include "broker/partition/recent_batches.h"
 #include "broker/partition/recent_records.h"
 #include "broker/transactions.h"
 #include "fetcher/log_responses.h"
@@ -48,9 +50,21 @@ struct HostedPartition {
     RaiseHighWatermark();
     watchers.Notify({.appended_bytes = bytes, .committed = log.high_watermark() == log.log_end_offset()});
   }
+  // Does the same, and keeps small batches in memory for their readers.
+  void OnBatchesAppended(ByteSpan batches) {
+    if (recent_batches != nullptr) recent_batches->Add(own_batches, log, batches);
+    OnAppended(batches.size());
+  }
+  // See RecentBatches::Read.
+  std::optional<RecentBatches::Copy> ReadFromMemory(const RecordsToRead& wanted, bool read_committed) const {
+    if (recent_batches == nullptr) return std::nullopt;
+    return recent_batches->Read(own_batches, log, wanted, read_committed);
+  }
   // Notes that a follower has all records below the offset it fetches from. Proposes to add it to the ISR once it has
   // caught up.
   void OnFollowerFetch(BrokerId follower, const FetchPartition& asked, InSyncReplicas::TimePoint now) {
+    // A fetch of another session may have overtaken this one. That session must wake up, and name its offset again.
+    const bool went_back = asked.fetch_offset < replicas.LogEndOf(follower);
     replicas.OnFetch(follower, asked.fetch_offset, log.log_end_offset(), now);
     if (!recent.empty()) recent.ForgetBelow(LowestAwaited());
     const bool log_start_moved = replicas.OnLogStart(follower, asked.log_start_offset);
@@ -58,7 +72,7 @@ struct HostedPartition {
       if (const auto larger = replicas.Expand(follower, log.high_watermark(), log.log_end_offset()))
         propose_isr(*larger);
     const bool raised = RaiseHighWatermark();
-    if (raised || log_start_moved) watchers.Notify({.committed = raised});
+    if (raised || log_start_moved || went_back) watchers.Notify({.committed = raised});
   }
   // Call it when the controller has changed the replicas, the ISR, or which of them are alive.
   void OnReplicasChanged() {
@@ -108,6 +122,8 @@ struct HostedPartition {
   int32_t min_isr = 1;                                                     // min.insync.replicas
   std::function<void(const IsrChange&)> propose_isr = [](const auto&) {};  // to the controller
   AppendTurn append_turn;                                                  // held while an append to the log runs
+  RecentBatches* recent_batches = nullptr;                                 // the catalog's; nullptr: none
+  RecentBatches::Chain own_batches;
   RecentRecords recent;  // for followers; empty if appends go through the page cache
   std::shared_ptr<const std::set<BrokerId>> slow_followers;  // `recent` keeps nothing for them; may be nullptr
   BeginningTransactions beginning;

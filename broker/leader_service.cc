@@ -81,6 +81,7 @@ LeaderService::LeaderService(TopicCatalog& catalog, IoQueue& queue, MetadataConf
       coordinators_(notice),
       groups_(catalog.io(), catalog.log_dir(), delayed_, notice,
               [this](const std::string& topic, int32_t partition) { return HasPartition(topic, partition); }) {
+  catalog_.ServeWith(queue_);
   ServeRecords();
   ServeTopics();
   ServeGroups();
@@ -138,7 +139,7 @@ void LeaderService::ServeRecords() {
     return fetch_.Exchange(std::move(from.header), from.body, from.client, from.response, from.meter);
   });
   requests_.Serve<ListOffsetsRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
-    HandleListOffsets(request, from.header.version, catalog_, response);
+    return ServeListOffsets(request, from.header.version, catalog_, response);
   });
   requests_.Serve<OffsetForLeaderEpochRequest>(
       [this](const auto& request, auto& response) { HandleOffsetForLeaderEpoch(request, catalog_, response); });
@@ -173,6 +174,7 @@ void LeaderService::ServeTopics() {
       });
   requests_.Serve<DeleteTopicsRequest>(
       [this](const auto& request, auto& response, const ClientRequest& from) -> asio::awaitable<void> {
+        if (groups_.has_offsets_file()) co_await groups_.LoadOffsets(queue_);
         co_await HandleDeleteTopics(request, from.rights, catalog_, response);
         for (const DeletableTopicResult& topic : response.responses)
           if (topic.error_code == KafkaError::kNone && topic.name) groups_.OnTopicDeleted(*topic.name);
@@ -234,6 +236,14 @@ void LeaderService::ServeGroups() {
   ServeGroup<ListGroupsRequest>();
   ServeGroup<DeleteGroupsRequest>();
   ServeGroup<OffsetDeleteRequest>();
+
+  for (const ApiKey api : {ApiKey::kOffsetCommit, ApiKey::kOffsetFetch, ApiKey::kOffsetDelete, ApiKey::kListGroups,
+                           ApiKey::kDescribeGroups, ApiKey::kDeleteGroups}) {
+    requests_.Precede(api, [this](ClientRequest&) -> asio::awaitable<absl::StatusOr<bool>> {
+      if (CoordinatesGroups()) co_await groups_.LoadOffsets(queue_);
+      co_return false;
+    });
+  }
 }
 
 template <class Request>

@@ -17,6 +17,13 @@ namespace {
 
 constexpr std::chrono::milliseconds kCleanerPoll{20};  // while a log is being compacted
 
+asio::awaitable<absl::Status> BetweenAppends(HostedPartition& partition, IoQueue& queue,
+                                             absl::FunctionRef<absl::Status()> work) {
+  co_await partition.append_turn.Take();
+  const TurnRelease release(partition.append_turn);
+  co_return co_await partition.log.WithFiles(queue, work);
+}
+
 }  // namespace
 
 LedLogMaintenance::LedLogMaintenance(asio::io_context& io, IoQueue& queue, LogManager& logs, TopicCatalog& catalog,
@@ -94,7 +101,9 @@ asio::awaitable<void> LedLogMaintenance::MaintainOne(HostedPartition& partition)
     done = co_await partition.log.Flush(queue_);
   co_await partition.append_turn.Take();
   const Timestamp now = catalog_.clock().WallTime();
-  done.Update(partition.log.Maintain(now));
+  const auto maintain = [&] { return partition.log.Maintain(now); };
+  const absl::Status maintained = co_await partition.log.WithFiles(queue_, maintain);
+  done.Update(maintained);
   DeletedFiles deleted = partition.log.TakeDeletedFiles(now);
   partition.append_turn.Release();
   partition.OnLogStart();
@@ -135,7 +144,6 @@ asio::awaitable<void> LedLogMaintenance::Compact() {
     }
     if (!stopped_) co_await pause_.For(compaction_pause_);
   }
-  cleaner_.Stop();
   compacting_ = false;
   ended_.NotifyAll();
 }
@@ -143,21 +151,22 @@ asio::awaitable<void> LedLogMaintenance::Compact() {
 // Compacts a partition while it is used. Appends wait only while compacted segments are swapped in.
 asio::awaitable<void> LedLogMaintenance::CompactOne(HostedPartition& partition) {
   const PartitionUse use(partition.users);
-  co_await partition.append_turn.Take();
-  absl::Status status = cleaner_.Start(partition.log, catalog_.clock().WallTime());
-  partition.append_turn.Release();
+  const auto start = [&] { return cleaner_.Start(partition.log, catalog_.clock().WallTime()); };
+  // A swap that is taken back needs the old files.
+  const auto poll = [&] { return removing_ == &partition ? absl::OkStatus() : cleaner_.Poll(); };
+  const auto stop = [&] {
+    cleaner_.Stop();
+    return absl::OkStatus();
+  };
+
+  absl::Status status;
+  if (partition.log.compacted()) status = co_await BetweenAppends(partition, queue_, start);
   while (status.ok() && cleaner_.log() != nullptr && !stopped_ && !partition.leaving) {
     co_await pause_.For(kCleanerPoll);
-    if (removing_ == &partition) continue;  // a swap that is taken back needs the old files
-    co_await partition.append_turn.Take();
-    status = cleaner_.Poll();
-    partition.append_turn.Release();
+    status = co_await BetweenAppends(partition, queue_, poll);
   }
-  if (partition.leaving) {
-    co_await partition.append_turn.Take();
-    cleaner_.Stop();
-    partition.append_turn.Release();
-  }
+  if (cleaner_.log() != nullptr) (void)co_await BetweenAppends(partition, queue_, stop);
+
   // The partition is still served. After a disk failure the next write takes the log dir offline.
   ReportChange(absl::StrCat("compaction of ", partition.log.partition().ToString()), status, &partition.log.partition(),
                NoticeSeverity::kWarning);

@@ -164,11 +164,10 @@ asio::awaitable<void> ReplicaManager::CreateLogs(const std::vector<AssignedParti
     const AssignedPartition& state = states[i];
     if (errors[i] != KafkaError::kNone || !state.HasReplica(config_.broker) || logs_.Find(state.partition) != nullptr)
       continue;
-    const bool begins_epoch = config_.queue != nullptr && state.leader == config_.broker;
+    const bool begins_epoch = state.leader == config_.broker;
     new_logs.push_back({state.partition, state.topic_id, {}, begins_epoch ? state.leader_epoch : LeaderEpoch{}});
   }
-  if (!new_logs.empty() && config_.queue == nullptr) logs_.CreateMissing(new_logs);
-  if (!new_logs.empty() && config_.queue != nullptr) co_await logs_.CreateAll(*config_.queue, new_logs);
+  if (!new_logs.empty()) co_await logs_.CreateAll(queue(), new_logs);
 }
 
 KafkaError ReplicaManager::PlanRole(const AssignedPartition& state, size_t place, RoleChanges& changes) {
@@ -267,19 +266,15 @@ asio::awaitable<void> ReplicaManager::StopAll() {
 
 asio::awaitable<void> ReplicaManager::Lead(std::vector<Change> leaders, std::vector<KafkaError>& errors) {
   std::vector<Change*> unsaved;  // their epochs are saved together
-  const bool are_many = std::ranges::count(leaders, true, &Change::new_epoch) >= static_cast<ptrdiff_t>(kManyLogs);
+  const bool are_many = SyncsTogether(static_cast<size_t>(std::ranges::count(leaders, true, &Change::new_epoch)));
   for (Change& leader : leaders) {
-    if (config_.queue != nullptr && unsaved.size() % kManyLogs == 1) co_await LetOthersRun();
+    if (unsaved.size() % kManyLogs == 1) co_await LetOthersRun();
     co_await PrepareToLead(leader);
-    const LeaderEpoch epoch = leader.state.leader_epoch;
+    if (leader.new_epoch) leader.elected = co_await Elect(leader, /*saves=*/!are_many);
     if (leader.new_epoch && are_many) {
-      leader.elected = leader.hosted->ElectUnsaved(epoch);
       unsaved.push_back(&leader);
       continue;  // at once: appends to all of them wait
     }
-    if (leader.new_epoch) leader.elected = leader.hosted->Elect(epoch);
-    // Without room for the file it leads all the same, as nobody else may be able to. The next flush saves the epoch.
-    if (absl::IsResourceExhausted(leader.elected)) leader.elected = leader.hosted->ElectUnsaved(epoch);
     StartLeading(leader);
     co_await LetOthersRun();
   }
@@ -328,6 +323,8 @@ asio::awaitable<void> ReplicaManager::PrepareToLead(Change& change) {
     proposals_.Add(std::move(proposal));
   };
   co_await hosted->append_turn.Take();  // no batch of the last epoch may come after the start of the new one
+  // No flush may be in the middle of saving the epochs. From here to the election nothing waits.
+  if (change.new_epoch) co_await hosted->log.files_turn().Take();
   // Meanwhile the controller may have accepted a change of the ISR that is newer than this state.
   if (change.new_epoch || hosted->replicas.set().partition_epoch < state.partition_epoch) {
     proposals_.Withdraw(partition);  // the controller has decided something else
@@ -339,8 +336,19 @@ asio::awaitable<void> ReplicaManager::PrepareToLead(Change& change) {
   if (config_.config_of && change.new_epoch) Configure(*hosted);
 }
 
+asio::awaitable<absl::Status> ReplicaManager::Elect(const Change& change, bool saves) {
+  const absl::Status elected = change.hosted->ElectUnsaved(change.state.leader_epoch);
+  if (!elected.ok() || !saves) co_return elected;
+
+  const auto save = [&change] { return change.log->epochs().Save(); };
+  const absl::Status saved = co_await queue().DoPausable(save);
+  // Without room for the file it leads all the same, as nobody else may be able to. The next flush saves the epoch.
+  co_return absl::IsResourceExhausted(saved) ? absl::OkStatus() : saved;
+}
+
 void ReplicaManager::StartLeading(const Change& change) {
   if (!change.elected.ok()) change.hosted->Leave();  // first: the next append must not get in
+  if (change.new_epoch) change.log->files_turn().Release();
   change.hosted->append_turn.Release();
   change.hosted->OnReplicasChanged();
   replicas_[change.state.partition].role = Role::kLeader;

@@ -52,7 +52,7 @@ struct ReplicaManagerConfig {
   // one with another topic id makes CheckTopicId fail for the whole topic until one of the two ids is deleted.
   // REQUIRES: there are `fences`, and no other thread uses them or the logs while the manager is constructed.
   bool takes_all_states = false;
-  IoQueue* queue = nullptr;  // creates logs and saves the fences; nullptr: the manager's own thread does
+  IoQueue* queue = nullptr;  // creates logs and saves the fences; nullptr: that of the catalog
 };
 
 // Returns the settings of the fetchers, for a `make_fetchers`.
@@ -170,8 +170,10 @@ class ReplicaManager {
   asio::awaitable<void> TryLogsAgain();
   // Writes the errors of logs into `errors`, at the places of their changes.
   asio::awaitable<void> Lead(std::vector<Change> leaders, std::vector<KafkaError>& errors);
-  // Appends to the partition wait from PrepareToLead until StartLeading.
+  // Appends to the partition, and in a new epoch all work on its files, wait from PrepareToLead until StartLeading.
   asio::awaitable<void> PrepareToLead(Change& change);
+  // Begins the leader epoch of the change. `saves`: false if the caller saves the epochs.
+  asio::awaitable<absl::Status> Elect(const Change& change, bool saves);
   void StartLeading(const Change& change);
   // Returns the followers that have registered again since the last call.
   std::vector<BrokerId> TakeRestarted();
@@ -179,6 +181,7 @@ class ReplicaManager {
   void ShrinkIsr(HostedPartition& hosted);
   // Neither leads nor follows the partitions any more. Returns once nothing uses their logs.
   asio::awaitable<void> StopUsing(std::vector<TopicPartition> partitions);
+  IoQueue& queue() { return config_.queue != nullptr ? *config_.queue : catalog_.queue(); }
   void CountIsrChange(const std::vector<BrokerId>& before, const std::vector<BrokerId>& after);
   bool TakeDecision(const IsrProposal& proposal, const IsrDecision& decision);
 

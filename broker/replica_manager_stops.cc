@@ -203,8 +203,7 @@ asio::awaitable<absl::Status> ReplicaManager::SaveFences() {
   absl::Status saved;
   if (config_.fences != nullptr && config_.fences->NeedsSave()) {
     const std::function<absl::Status()> save = [this] { return config_.fences->Save(); };
-    if (config_.queue == nullptr) saved = save();
-    if (config_.queue != nullptr) saved = co_await config_.queue->DoBlocking(save);
+    saved = co_await queue().DoBlocking(save);
   }
   if (!std::exchange(has_unsaved_fences_, !saved.ok()) && !saved.ok())
     notice_({.kind = NoticeKind::kLogDir,

@@ -46,6 +46,12 @@ std::unique_ptr<TopicCatalog> TopicCatalog::OpenEmpty(LogManager& logs, FileIo& 
   return std::unique_ptr<TopicCatalog>(new TopicCatalog(logs, io, std::move(log_dir)));
 }
 
+std::unique_ptr<HostedPartition> TopicCatalog::MakeHosted(PartitionLog& log, InSyncReplicas replicas) {
+  auto hosted = std::make_unique<HostedPartition>(log, clock(), std::move(replicas));
+  hosted->recent_batches = &recent_batches_;
+  return hosted;
+}
+
 absl::Status TopicCatalog::Adopt(const TopicPartition& partition) {
   PartitionLog* log = logs_.Find(partition);
   SLIP_CHECK(log != nullptr);
@@ -59,7 +65,7 @@ absl::Status TopicCatalog::Adopt(const TopicPartition& partition) {
     return absl::FailedPreconditionError(absl::StrCat(log->directory().native(), ": topic id ", id.ToString(),
                                                       ", other partitions of the topic have ", topic->id.ToString()));
   if (!id.IsZero()) topic->id = id;
-  topic->partitions.emplace(partition.partition, std::make_unique<HostedPartition>(*log, clock()));
+  topic->partitions.emplace(partition.partition, MakeHosted(*log));
   largest_epoch_ = std::max(largest_epoch_, log->latest_epoch().value_or(LeaderEpoch{}));
   return absl::OkStatus();
 }
@@ -98,7 +104,7 @@ absl::Status TopicCatalog::ElectAll() {
 }
 
 absl::Status TopicCatalog::Elect(const std::vector<HostedPartition*>& partitions, LeaderEpoch epoch) {
-  if (partitions.size() < kManyLogs) {
+  if (!SyncsTogether(partitions.size())) {
     for (HostedPartition* partition : partitions)
       SLIP_RETURN_IF_ERROR(Annotate(partition->Elect(epoch), partition->log.partition().ToString()));
     return absl::OkStatus();

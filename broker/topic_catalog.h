@@ -107,6 +107,14 @@ class TopicCatalog {
   FileIo& io() { return io_; }  // for files beside the logs
   Clock& clock() const { return logs_.clock(); }
   LogManager& logs() { return logs_; }
+  // Names the queue of this thread, which serves clients from now on. It outlives the catalog, or its last use.
+  void ServeWith(IoQueue& queue) {
+    queue.ServeClients();
+    queue_ = &queue;
+  }
+  IoQueue& queue() { return queue_ != nullptr ? *queue_ : logs_.queue(); }
+  // REQUIRES: nothing was appended yet.
+  void SetRecentBytesMax(size_t bytes) { recent_batches_ = RecentBatches(bytes); }
   std::vector<LogOffsets> Offsets() const;  // for the checkpoints
   const TopicConfig& defaults() const { return defaults_; }
   // delete.topic.enable: false: clients may not delete topics.
@@ -121,6 +129,8 @@ class TopicCatalog {
  private:
   TopicCatalog(LogManager& logs, FileIo& io, std::filesystem::path log_dir)
       : logs_(logs), io_(io), log_dir_(std::move(log_dir)), defaults_{.log = logs.log_config()} {}
+  std::unique_ptr<HostedPartition> MakeHosted(PartitionLog& log,
+                                              InSyncReplicas replicas = InSyncReplicas(kLeaderBrokerId));
   absl::Status Adopt(const TopicPartition& partition);
   absl::Status AssignIds();
   absl::Status ReadEpochFile();
@@ -139,10 +149,8 @@ class TopicCatalog {
   // Creates the partitions of each topic whose status is OK. Of those with an error afterwards nothing is left.
   asio::awaitable<void> Make(std::vector<Making>& topics, IoQueue& queue);
   absl::Status CheckThatNoneIsThere(const Making& topic) const;
-  asio::awaitable<void> OpenNewLogs(std::vector<Making>& topics);
-  absl::Status Host(const NewLog& log, Making& topic);
-  asio::awaitable<void> TakeBack(Making& topic);
-  absl::Status TakeBack(const TopicPartition& partition);
+  absl::Status Host(int32_t number, Making& topic);
+  asio::awaitable<void> TakeBack(Making& topic, IoQueue& queue);
   void FinishGrowth(const std::string& topic);
   absl::Status LoadSettings();
   // Writes the settings of all topics to disk, with `changed` instead of the old ones; those topics may be new.
@@ -153,6 +161,8 @@ class TopicCatalog {
   FileIo& io_;
   std::filesystem::path log_dir_;
   TopicConfig defaults_;
+  IoQueue* queue_ = nullptr;
+  RecentBatches recent_batches_;
   std::vector<std::string> load_notices_;
   bool delete_topic_enable_ = true;
   int32_t num_partitions_ = 1;

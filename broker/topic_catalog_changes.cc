@@ -119,8 +119,7 @@ HostedPartition& TopicCatalog::Host(const TopicPartition& partition, const Uuid&
     topic->config = defaults_;
     by_id_[topic_id] = topic.get();
   }
-  const auto [hosted, added] = topic->partitions.emplace(
-      partition.partition, std::make_unique<HostedPartition>(log, clock(), std::move(replicas)));
+  const auto [hosted, added] = topic->partitions.emplace(partition.partition, MakeHosted(log, std::move(replicas)));
   SLIP_CHECK(added);
   return *hosted->second;
 }

@@ -4,53 +4,15 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "broker/topic_catalog.h"
 #include "log/check.h"
-#include "log/in_parallel.h"
-#include "log/io/make_directory.h"
-#include "log/many_logs.h"
 #include "log/new_logs.h"
-#include "log/partition_metadata.h"
 #include "log/status.h"
 
 namespace slipstream {
-namespace {
-
-// How many logs are opened, or taken back, before others get their turn. With kManyLogs the LogManager would sync the
-// whole file system again.
-constexpr int32_t kLogsPerTurn = 16;
-static_assert(size_t{kLogsPerTurn} < kManyLogs);
-constexpr size_t kSyncThreads = 32;  // for few logs, each of which needs its own fsyncs
-
-// Calls `work(i)` for each i below `count`, on several threads. Returns the first error.
-template <class Work>
-absl::Status DoAll(size_t count, const Work& work) {
-  std::vector<absl::Status> results(count);
-  InParallel(count, kSyncThreads, [&](size_t i) { results[i] = work(i); });
-  const auto failed = std::ranges::find_if(results, [](const absl::Status& result) { return !result.ok(); });
-  return failed == results.end() ? absl::OkStatus() : *failed;
-}
-
-// Creates the directories and their partition.metadata. Blocking.
-absl::Status MakeDirectories(FileIo& io, File& log_dir, const std::vector<NewLog>& logs) {
-  if (logs.size() >= kManyLogs) return MakePartitionDirectories(io, log_dir, logs);
-  return DoAll(logs.size(), [&](size_t i) -> absl::Status {
-    const std::filesystem::path directory = log_dir.path() / logs[i].partition.ToString();
-    SLIP_RETURN_IF_ERROR(MakeDirectory(io, directory));
-    return WritePartitionMetadata(io, directory, logs[i].topic_id);
-  });
-}
-
-// Blocking.
-absl::Status SaveEpochs(const std::vector<LeaderEpochCache*>& caches, File& log_dir) {
-  if (caches.size() >= kManyLogs) return SaveEpochsTogether(caches, log_dir);
-  return DoAll(caches.size(), [&](size_t i) { return caches[i]->Save(); });
-}
-
-}  // namespace
 
 asio::awaitable<std::vector<absl::StatusOr<Uuid>>> TopicCatalog::Create(std::vector<NewTopic> topics, IoQueue& queue) {
   std::vector<std::unique_ptr<HostedTopic>> created;
@@ -128,7 +90,7 @@ asio::awaitable<absl::Status> TopicCatalog::AddPartitions(HostedTopic& topic, in
   HostedTopic* const grown = Find(added.topic_id);
   if (grown == nullptr && added.status.ok()) {
     added.status = absl::NotFoundError(absl::StrCat("topic ", added.topic, " was deleted meanwhile"));
-    co_await TakeBack(added);
+    co_await TakeBack(added, queue);
   }
   FinishGrowth(added.topic);
   if (!added.status.ok()) co_return added.status;
@@ -140,31 +102,28 @@ asio::awaitable<absl::Status> TopicCatalog::AddPartitions(HostedTopic& topic, in
 }
 
 asio::awaitable<void> TopicCatalog::Make(std::vector<Making>& topics, IoQueue& queue) {
+  const std::function<absl::Status()> check = [&] {
+    for (Making& topic : topics)
+      if (topic.status.ok()) topic.status = CheckThatNoneIsThere(topic);
+    return absl::OkStatus();
+  };
+  (void)co_await queue.DoBlocking(check);
+
   std::vector<NewLog> wanted;
   for (Making& topic : topics) {
-    if (topic.status.ok()) topic.status = CheckThatNoneIsThere(topic);
     topic.is_begun = topic.status.ok();
     for (int32_t number = topic.first; topic.is_begun && number < topic.end; ++number)
-      wanted.push_back({{topic.topic, number}, topic.topic_id, {}});
+      wanted.push_back({{topic.topic, number}, topic.topic_id, log_dir_, LeaderEpoch{0}});
   }
   if (wanted.empty()) co_return;
-  FileIo& io = logs_.io(log_dir_);
-  std::unique_ptr<File> log_dir;
-  absl::Status all = co_await queue.DoBlocking([&]() -> absl::Status {
-    SLIP_ASSIGN_OR_RETURN(log_dir, io.Open(log_dir_, OpenMode::kDirectory));
-    return MakeDirectories(io, *log_dir, wanted);
-  });
-  if (all.ok()) {
-    co_await OpenNewLogs(topics);
-    std::vector<LeaderEpochCache*> caches;
-    for (Making& topic : topics)
-      for (const auto& [number, partition] : topic.made) caches.push_back(&partition->log.epochs());
-    all = co_await queue.DoBlocking([&] { return SaveEpochs(caches, *log_dir); });
-  }
+  co_await logs_.CreateAll(queue, std::move(wanted));
+
   for (Making& topic : topics) {
     if (!topic.is_begun) continue;
-    topic.status.Update(all);
-    if (!topic.status.ok()) co_await TakeBack(topic);
+    for (int32_t number = topic.first; topic.status.ok() && number < topic.end; ++number)
+      topic.status = Host(number, topic);
+    if (!topic.status.ok()) co_await TakeBack(topic, queue);
+    co_await LetOthersRun();
   }
 }
 
@@ -177,45 +136,37 @@ absl::Status TopicCatalog::CheckThatNoneIsThere(const Making& topic) const {
   return absl::OkStatus();
 }
 
-asio::awaitable<void> TopicCatalog::OpenNewLogs(std::vector<Making>& topics) {
-  for (Making& topic : topics) {
-    for (int32_t first = topic.first; topic.is_begun && topic.status.ok() && first < topic.end; first += kLogsPerTurn) {
-      const int32_t end = std::min(topic.end, first + kLogsPerTurn);
-      std::vector<NewLog> wanted;
-      for (int32_t number = first; number < end; ++number)
-        wanted.push_back({{topic.topic, number}, topic.topic_id, {}});
-      logs_.CreateMissing(wanted);
-      for (const NewLog& log : wanted) topic.status.Update(Host(log, topic));
-      co_await LetOthersRun();
-    }
-  }
-}
-
-absl::Status TopicCatalog::Host(const NewLog& log, Making& topic) {
-  SLIP_ASSIGN_OR_RETURN(PartitionLog* const created, logs_.GetOrCreate(log.partition, log.topic_id));
+// Uses the disk only for what CreateAll has failed to do, and then returns why.
+absl::Status TopicCatalog::Host(int32_t number, Making& topic) {
+  SLIP_ASSIGN_OR_RETURN(PartitionLog* const created, logs_.GetOrCreate({topic.topic, number}, topic.topic_id));
   created->Configure(topic.config);
-  auto hosted = std::make_unique<HostedPartition>(*created, clock());
-  SLIP_RETURN_IF_ERROR(hosted->ElectUnsaved(LeaderEpoch{0}));
-  topic.made.emplace(log.partition.partition, std::move(hosted));
+  std::unique_ptr<HostedPartition> hosted = MakeHosted(*created);
+  SLIP_RETURN_IF_ERROR(hosted->Elect(LeaderEpoch{0}));
+  topic.made.emplace(number, std::move(hosted));
   return absl::OkStatus();
 }
 
-asio::awaitable<void> TopicCatalog::TakeBack(Making& topic) {
+asio::awaitable<void> TopicCatalog::TakeBack(Making& topic, IoQueue& queue) {
   topic.made.clear();  // they refer to the logs
-  absl::Status left;
+  std::vector<TopicPartition> with_log, without_log;
   for (int32_t number = topic.first; number < topic.end; ++number) {
-    left.Update(TakeBack(TopicPartition{topic.topic, number}));
-    if ((number - topic.first) % kLogsPerTurn == 0) co_await LetOthersRun();
+    TopicPartition partition{topic.topic, number};
+    (logs_.Find(partition) != nullptr ? with_log : without_log).push_back(std::move(partition));
   }
+
+  absl::Status left = co_await logs_.DeleteAll(std::move(with_log));
+  const std::function<absl::Status()> remove = [&] {
+    for (const TopicPartition& partition : without_log) {
+      const std::filesystem::path directory = log_dir_ / partition.ToString();
+      if (io_.Exists(directory)) left.Update(io_.RemoveTree(directory));
+    }
+    return absl::OkStatus();
+  };
+  (void)co_await queue.DoBlocking(remove);
+
   if (left.ok()) co_return;
   topic.status = absl::Status(topic.status.code(),
                               absl::StrCat(topic.status.message(), "; then, taking the topic back: ", left.message()));
-}
-
-absl::Status TopicCatalog::TakeBack(const TopicPartition& partition) {
-  if (logs_.Find(partition) != nullptr) return logs_.Delete(partition);
-  const std::filesystem::path directory = log_dir_ / partition.ToString();
-  return io_.Exists(directory) ? io_.RemoveTree(directory) : absl::OkStatus();
 }
 
 }  // namespace slipstream

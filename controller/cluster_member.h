@@ -130,6 +130,7 @@ class ClusterMember final : public Cluster {
   std::unique_ptr<ControllerClient> to_controller_;  // nullptr: before Join
   std::unique_ptr<ReplicaManager> replicas_;         // likewise
   std::unique_ptr<SeenState> seen_;                  // likewise
+  AppendTurn seen_turn_;                             // held while `seen_` is written
   std::set<TopicPartition> assigned_;                // by the controller, also those that `replicas_` has yet to take
   int32_t controller_epoch_ = 0;                     // of its newest request
   bool is_asking_to_create_ = false;

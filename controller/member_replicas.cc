@@ -17,13 +17,19 @@ bool ClusterMember::IsForThisRegistration(int64_t broker_epoch) const {
 }
 
 asio::awaitable<void> ClusterMember::Update(const UpdateMetadataRequest& request, UpdateMetadataResponse& response) {
-  if (!IsForThisRegistration(request.broker_epoch)) {
+  if (IsForThisRegistration(request.broker_epoch)) {
+    controller_epoch_ = std::max(controller_epoch_, request.controller_epoch);
+    co_await seen_turn_.Take();
+    const TurnRelease release(seen_turn_);
+    // A broker with a full disk must keep running. The next request writes the file again.
+    const auto note = [&] { return seen_->Note({request.state_run, request.state_changes}); };
+    (void)co_await catalog_.queue().DoPausable(note);
+  }
+  if (!IsForThisRegistration(request.broker_epoch)) {  // the registration may have ended meanwhile
     response.error_code = KafkaError::kStaleBrokerEpoch;
     co_return;
   }
-  controller_epoch_ = std::max(controller_epoch_, request.controller_epoch);
-  // A broker with a full disk must keep running. The next request writes the file again.
-  seen_->Note({request.state_run, request.state_changes}).IgnoreError();
+
   if (!view_.Update(request)) co_return;
   MetadataDelta delta = ToDelta(request);  // a partition may wait for the address of its leader
   (void)co_await replicas_->Apply(std::move(delta));

@@ -38,11 +38,16 @@ void FillOffsets(const PartitionLog& log, PartitionData& data) {
   data.last_stable_offset = log.last_stable_offset();
 }
 
+void SetReadError(KafkaError error, PartitionData& data) {
+  data.error_code = error;
+  data.high_watermark = data.last_stable_offset = data.log_start_offset = Offset{};
+}
+
 LogSlice ReadRecords(PartitionLog& log, const RecordsToRead& wanted, PartitionData& data) {
   absl::StatusOr<LogSlice> read = log.Read(wanted.offset, wanted.bound, wanted.bytes_max, wanted.empty);
   data.error_code = ErrorOfRead(read.status());
   if (!read.ok()) {
-    data.high_watermark = data.last_stable_offset = data.log_start_offset = Offset{};
+    SetReadError(data.error_code, data);
     return {};
   }
   if (!wanted.first_may_exceed && read->bytes > wanted.bytes_max) return {};
@@ -56,23 +61,27 @@ LogSlice ReadRecords(PartitionLog& log, const RecordsToRead& wanted, PartitionDa
   return *std::move(read);
 }
 
-LogSlice ReadForConsumer(PartitionLog& log, const FetchPartition& asked, bool read_committed, PartitionData& data) {
+std::optional<RecordsToRead> PlanReadForConsumer(const PartitionLog& log, const FetchPartition& asked,
+                                                 bool read_committed, PartitionData& data) {
   const bool diverges = Diverges(log, asked, data);
-  if (data.error_code != KafkaError::kNone) return {};
+  if (data.error_code != KafkaError::kNone) return std::nullopt;
   if (IsOnlyRemote(log, asked.fetch_offset)) {
     data.error_code = KafkaError::kOffsetNotAvailable;
-    return {};
+    return std::nullopt;
   }
+
   FillOffsets(log, data);
   if (read_committed) data.aborted_transactions.emplace();
-  if (diverges) return {};
-  const Offset bound = read_committed ? data.last_stable_offset : data.high_watermark;
-  return ReadRecords(log,
-                     {.offset = asked.fetch_offset,
-                      .bound = bound,
-                      .bytes_max = static_cast<uint64_t>(std::max(0, asked.partition_max_bytes)),
-                      .first_may_exceed = true},
-                     data);
+  if (diverges) return std::nullopt;
+  return RecordsToRead{.offset = asked.fetch_offset,
+                       .bound = read_committed ? data.last_stable_offset : data.high_watermark,
+                       .bytes_max = static_cast<uint64_t>(std::max(0, asked.partition_max_bytes)),
+                       .first_may_exceed = true};
+}
+
+LogSlice ReadForConsumer(PartitionLog& log, const FetchPartition& asked, bool read_committed, PartitionData& data) {
+  const std::optional<RecordsToRead> wanted = PlanReadForConsumer(log, asked, read_committed, data);
+  return wanted ? ReadRecords(log, *wanted, data) : LogSlice{};
 }
 
 LeaderEpoch EpochAt(const PartitionLog& log, Offset offset) {

@@ -2,6 +2,8 @@
 // and by moves between log dirs, on the thread that owns the log.
 #pragma once
 
+#include <optional>
+
 #include "log/partition_log.h"
 #include "session/wire/messages/fetch.h"
 
@@ -19,6 +21,8 @@ KafkaError CheckLeaderEpoch(LeaderEpoch asked, LeaderEpoch current);
 bool IsOnlyRemote(const PartitionLog& log, Offset offset);
 // Writes into a response how far the log goes for its readers.
 void FillOffsets(const PartitionLog& log, PartitionData& data);
+// Writes the error of a read into a response, which then has no offsets.
+void SetReadError(KafkaError error, PartitionData& data);
 struct RecordsToRead {
   Offset offset, bound;
   uint64_t bytes_max = 0;
@@ -28,6 +32,9 @@ struct RecordsToRead {
 // Reads the records of a response, and the aborted transactions among them if `data` has room for these. After an error
 // `data` says which.
 LogSlice ReadRecords(PartitionLog& log, const RecordsToRead& wanted, PartitionData& data);
+// Fills in a consumer's part of a response without its records, and returns which those are; nullopt: none.
+std::optional<RecordsToRead> PlanReadForConsumer(const PartitionLog& log, const FetchPartition& asked,
+                                                 bool read_committed, PartitionData& data);
 // Fills in a consumer's part of a response from a log that this broker follows. The first batch may exceed the limit.
 LogSlice ReadForConsumer(PartitionLog& log, const FetchPartition& asked, bool read_committed, PartitionData& data);
 // Returns the leader epoch at `offset`; -1: none is known there.

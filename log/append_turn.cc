@@ -5,8 +5,8 @@
 namespace slipstream {
 
 asio::awaitable<void> AppendTurn::Take() {
-  if (!taken_) {
-    taken_ = true;
+  if (is_free()) {
+    --free_;
     co_return;
   }
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
@@ -15,10 +15,10 @@ asio::awaitable<void> AppendTurn::Take() {
   co_await called.async_wait(kAwait);
 }
 
-// The turn goes straight to the one who waits longest: taken_ stays set, so that no newcomer slips in between.
+// The turn goes straight to the one who waits longest: it never becomes free, so that no newcomer slips in between.
 void AppendTurn::Release() {
   if (waiting_.empty()) {
-    taken_ = false;
+    ++free_;
     return;
   }
   waiting_.front()->cancel();

@@ -1,10 +1,11 @@
-// Queues the appends to one partition. A log takes one append at a time, but several connections may produce to it at
-// once. Used on the log's thread.
+// A first-come, first-served semaphore for the coroutines of one thread. For example, a log takes one append at a time,
+// but several connections may produce to it at once.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
 
-#include <deque>
+#include <deque>  // released programs may rely on it
+#include <list>
 
 #include "log/asio.h"
 
@@ -12,13 +13,17 @@ namespace slipstream {
 
 class AppendTurn {
  public:
+  AppendTurn() = default;
+  explicit AppendTurn(int at_once) : free_(at_once) {}  // for work of which several may run
+
   // Waits until all earlier callers have called Release. The caller must call Release after its append.
   asio::awaitable<void> Take();
   void Release();
+  bool is_free() const { return free_ > 0; }  // Take would not wait
 
  private:
-  bool taken_ = false;
-  std::deque<asio::steady_timer*> waiting_;  // longest wait first; each timer is a local variable of Take
+  int free_ = 1;
+  std::list<asio::steady_timer*> waiting_;  // longest wait first; each timer is a local variable of Take
 };
 
 // Releases a turn that was taken, at the end of its scope: also after an exception.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "log/io/disk_call.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -34,12 +35,18 @@ class DirectoryFile final : public File {
       : file_(std::move(file)), health_(std::move(health)) {}
 
   absl::StatusOr<size_t> ReadAt(std::span<std::byte> into, FilePosition at) override {
-    absl::StatusOr<size_t> got = file_->ReadAt(into, at);
+    if (CurrentDiskWait() != DiskWait::kBlocks)
+      if (const std::optional<size_t> cached = file_->ReadCachedAt(into, at)) return *cached;
+
+    absl::StatusOr<size_t> got = CallDisk([&] { return file_->ReadAt(into, at); });
     if (!got.ok()) return AfterRead(*health_, got.status());
     return got;
   }
+  std::optional<size_t> ReadCachedAt(std::span<std::byte> into, FilePosition at) override {
+    return file_->ReadCachedAt(into, at);
+  }
   absl::StatusOr<size_t> ReadDirectAt(std::span<std::byte> into, FilePosition at) override {
-    absl::StatusOr<size_t> got = file_->ReadDirectAt(into, at);
+    absl::StatusOr<size_t> got = CallDisk([&] { return file_->ReadDirectAt(into, at); });
     if (!got.ok()) return AfterRead(*health_, got.status());
     return got;
   }
@@ -50,32 +57,34 @@ class DirectoryFile final : public File {
   absl::StatusOr<uint64_t> Size() override { return file_->Size(); }
   absl::Status Truncate(uint64_t size) override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-    return AfterChange(*health_, file_->Truncate(size));
+    return AfterChange(*health_, CallDisk([&] { return file_->Truncate(size); }));
   }
   absl::Status Allocate(uint64_t size) override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-    return AfterChange(*health_, file_->Allocate(size));
+    return AfterChange(*health_, CallDisk([&] { return file_->Allocate(size); }));
   }
   std::optional<DirectAlignment> PrepareDirect() override { return file_->PrepareDirect(); }
   absl::Status WriteDirectAt(DirectParts parts, FilePosition at) override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-    return AfterChange(*health_, file_->WriteDirectAt(parts, at));
+    return AfterChange(*health_, CallDisk([&] { return file_->WriteDirectAt(parts, at); }));
   }
   absl::Status Sync() override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-    return AfterSync(*health_, file_->Sync());
+    return CallDisk([&] { return AfterSync(*health_, file_->Sync()); });
   }
   absl::Status SyncFileSystem() override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-    return AfterSync(*health_, file_->SyncFileSystem());
+    return CallDisk([&] { return AfterSync(*health_, file_->SyncFileSystem()); });
   }
   absl::StatusOr<Timestamp> ModifiedAt() override { return file_->ModifiedAt(); }
   absl::Status SetModifiedAt(Timestamp time) override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-    return AfterChange(*health_, file_->SetModifiedAt(time));
+    return AfterChange(*health_, CallDisk([&] { return file_->SetModifiedAt(time); }));
   }
   bool IsCached(FilePosition at, uint64_t bytes) override { return file_->IsCached(at, bytes); }
-  absl::Status Cache(FilePosition at, uint64_t bytes) override { return AfterRead(*health_, file_->Cache(at, bytes)); }
+  absl::Status Cache(FilePosition at, uint64_t bytes) override {
+    return AfterRead(*health_, CallDisk([&] { return file_->Cache(at, bytes); }));
+  }
   int descriptor() const override { return file_->descriptor(); }
   int direct_descriptor() const override { return file_->direct_descriptor(); }
   const std::filesystem::path& path() const override { return file_->path(); }
@@ -91,34 +100,40 @@ absl::StatusOr<std::unique_ptr<File>> DirectoryIo::Open(const std::filesystem::p
   const bool may_create = mode == OpenMode::kCreate || mode == OpenMode::kCreateNew;
   if (may_create) SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
   const bool reads = mode == OpenMode::kRead || mode == OpenMode::kDirectory;
-  absl::StatusOr<std::unique_ptr<File>> file = io_.Open(path, mode);
+  absl::StatusOr<std::unique_ptr<File>> file = CallDisk([&] { return io_.Open(path, mode); });
   if (!file.ok()) return reads ? AfterRead(*health_, file.status()) : AfterChange(*health_, file.status());
   return std::make_unique<DirectoryFile>(*std::move(file), health_);
 }
 
+bool DirectoryIo::Exists(const std::filesystem::path& path) {
+  bool exists = true;  // if the disk does not tell
+  WaitForDisk([&] { exists = io_.Exists(path); }).IgnoreError();
+  return exists;
+}
+
 absl::StatusOr<std::vector<std::string>> DirectoryIo::List(const std::filesystem::path& directory, bool directories) {
-  absl::StatusOr<std::vector<std::string>> names = io_.List(directory, directories);
+  absl::StatusOr<std::vector<std::string>> names = CallDisk([&] { return io_.List(directory, directories); });
   if (!names.ok()) return AfterRead(*health_, names.status());
   return names;
 }
 
 absl::Status DirectoryIo::CreateDirectories(const std::filesystem::path& path) {
   SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-  return AfterChange(*health_, io_.CreateDirectories(path));
+  return AfterChange(*health_, CallDisk([&] { return io_.CreateDirectories(path); }));
 }
 
 absl::Status DirectoryIo::Rename(const std::filesystem::path& from, const std::filesystem::path& to) {
   SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-  return AfterChange(*health_, io_.Rename(from, to));
+  return AfterChange(*health_, CallDisk([&] { return io_.Rename(from, to); }));
 }
 
 absl::Status DirectoryIo::Remove(const std::filesystem::path& path) {
   SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-  return AfterChange(*health_, io_.Remove(path));
+  return AfterChange(*health_, CallDisk([&] { return io_.Remove(path); }));
 }
 
 absl::Status DirectoryIo::RemoveTree(const std::filesystem::path& path) {
   SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
-  return io_.RemoveTree(path);
+  return CallDisk([&] { return io_.RemoveTree(path); });
 }
 }  // namespace slipstream

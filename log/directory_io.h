@@ -21,7 +21,7 @@ class DirectoryIo final : public FileIo {
   DirectoryIo(FileIo& io, std::shared_ptr<DirectoryHealth> health) : io_(io), health_(std::move(health)) {}
 
   absl::StatusOr<std::unique_ptr<File>> Open(const std::filesystem::path& path, OpenMode mode) override;
-  bool Exists(const std::filesystem::path& path) override { return io_.Exists(path); }
+  bool Exists(const std::filesystem::path& path) override;
   absl::StatusOr<std::vector<std::string>> List(const std::filesystem::path& directory, bool directories) override;
   absl::Status CreateDirectories(const std::filesystem::path& path) override;
   absl::Status Rename(const std::filesystem::path& from, const std::filesystem::path& to) override;

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "log/checkpoint_text.h"
+#include "log/io/disk_call.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -141,7 +142,7 @@ absl::Status LeaderEpochCache::FinishSave() {
 
 absl::Status LeaderEpochCache::Replace(std::vector<EpochStart> entries) {
   ++changes_;
-  SLIP_RETURN_IF_ERROR(WriteCheckpointText(*io_, path_, Lines(entries)));
+  SLIP_RETURN_IF_ERROR(CallDisk([&] { return WriteCheckpointText(*io_, path_, Lines(entries)); }));
   entries_ = std::move(entries);
   unsaved_ = trimmed_ = false;
   return absl::OkStatus();

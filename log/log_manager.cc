@@ -171,12 +171,17 @@ absl::Status LogManager::DeleteFutures(const TopicPartition& partition, const Lo
   return absl::OkStatus();
 }
 
-LogDirectory* LogManager::PlaceFor(const TopicPartition& partition, const std::filesystem::path& wish,
-                                   const Placed& placed) {
+std::filesystem::path LogManager::PreferredLogDir(const TopicPartition& partition,
+                                                  const std::filesystem::path& wish) const {
+  if (directories_.size() == 1) return wish;
   // A directory may exist without a log: the log was created or moved there, and then could not be opened for lack of
   // descriptors. It must not be created a second time elsewhere.
   for (const std::unique_ptr<LogDirectory>& directory : directories_)
-    if (!directory->health().offline() && directory->HasDirectoryOf(partition)) return directory.get();
+    if (!directory->health().offline() && directory->HasDirectoryOf(partition)) return directory->path();
+  return wish;
+}
+
+LogDirectory* LogManager::PlaceFor(const std::filesystem::path& wish, const Placed& placed) {
   LogDirectory* const wanted = OnlineAt(wish);
   return wanted == nullptr ? LeastLoaded(placed) : wanted;
 }
@@ -210,7 +215,7 @@ absl::StatusOr<PartitionLog*> LogManager::GetOrCreate(const TopicPartition& part
     // Finishes a move that was interrupted between its two renames, as FinishMoves does: that log has all records.
     directory = DirectoryOfFuture(partition);
     if (directory != nullptr) SLIP_RETURN_IF_ERROR(directory->PromoteFuture(partition).status());
-    if (directory == nullptr) directory = PlaceFor(partition, /*wish=*/{}, /*placed=*/{});
+    if (directory == nullptr) directory = PlaceFor(PreferredLogDir(partition, /*wish=*/{}), /*placed=*/{});
     if (directory == nullptr) return absl::UnavailableError("all log directories went offline just now");
   }
   const absl::StatusOr<PartitionLog*> log = directory->GetOrCreate(partition, topic_id);
@@ -227,7 +232,7 @@ LogManager::Placed LogManager::PlaceMissing(const std::vector<NewLog>& wanted) {
   Placed placed;
   for (const NewLog& log : wanted) {
     if (DirectoryOf(log.partition) != nullptr || FindFuture(log.partition) != nullptr) continue;
-    LogDirectory* const chosen = PlaceFor(log.partition, log.log_dir, placed);
+    LogDirectory* const chosen = PlaceFor(log.log_dir, placed);
     if (chosen == nullptr) return {};  // all log dirs have just gone offline
     placed[chosen].push_back(log);
   }
@@ -240,7 +245,9 @@ void LogManager::SetHomes(const std::vector<NewLog>& logs, LogDirectory& directo
 }
 
 void LogManager::CreateNew(const std::vector<NewLog>& wanted) {
-  for (const auto& [directory, logs] : PlaceMissing(wanted)) {
+  std::vector<NewLog> wished = wanted;
+  for (NewLog& log : wished) log.log_dir = PreferredLogDir(log.partition, log.log_dir);
+  for (const auto& [directory, logs] : PlaceMissing(wished)) {
     directory->CreateMissing(logs);
     SetHomes(logs, *directory);
   }
@@ -248,6 +255,12 @@ void LogManager::CreateNew(const std::vector<NewLog>& wanted) {
 
 asio::awaitable<void> LogManager::CreateAll(IoQueue& queue, std::vector<NewLog> wanted) {
   if (!offline_directories().empty()) co_return;
+  const std::function<absl::Status()> wish = [&] {
+    for (NewLog& log : wanted) log.log_dir = PreferredLogDir(log.partition, log.log_dir);
+    return absl::OkStatus();
+  };
+  if (directories_.size() > 1) (void)co_await queue.DoBlocking(wish);
+
   const Placed placed = PlaceMissing(wanted);
   for (const Placed::value_type& some : placed) {
     co_await some.first->CreateAll(queue, some.second);

@@ -76,6 +76,7 @@ class LogManager {
   asio::awaitable<absl::Status> DeleteAll(std::vector<TopicPartition> partitions);
   // From now on this queue does the work of DeleteAll that waits for the disk. It outlives this, or its last use.
   void UseQueue(IoQueue& queue) { queue_ = &queue; }
+  IoQueue& queue() { return *queue_; }  // without UseQueue it blocks
   // Takes the partition out of use but keeps its files: see LogDirectory::SetAside. REQUIRES: no thread uses the log.
   absl::StatusOr<std::filesystem::path> SetAside(const TopicPartition& partition);
 
@@ -146,11 +147,13 @@ class LogManager {
   // Deletes the partition's future logs, except the one in `but`; nullptr: all.
   absl::Status DeleteFutures(const TopicPartition& partition, const LogDirectory* but);
   using Placed = std::map<LogDirectory*, std::vector<NewLog>>;  // the logs to create in each log dir
-  // Chooses the log dir for a partition that is in none: the one that has its directory already, else `wish` if that is
-  // one of ours, else the least loaded. nullptr: all are offline.
-  LogDirectory* PlaceFor(const TopicPartition& partition, const std::filesystem::path& wish, const Placed& placed);
+  // Returns the log dir that has a directory of the partition already, else `wish`. Blocking; any thread.
+  std::filesystem::path PreferredLogDir(const TopicPartition& partition, const std::filesystem::path& wish) const;
+  // Chooses the log dir for a partition that is in none: `wish` if that is one of ours, else the least loaded. nullptr:
+  // all are offline. REQUIRES: `wish` comes from PreferredLogDir.
+  LogDirectory* PlaceFor(const std::filesystem::path& wish, const Placed& placed);
   LogDirectory* LeastLoaded(const Placed& placed);
-  Placed PlaceMissing(const std::vector<NewLog>& wanted);
+  Placed PlaceMissing(const std::vector<NewLog>& wanted);  // REQUIRES: their log dirs come from PreferredLogDir
   void SetHomes(const std::vector<NewLog>& logs, LogDirectory& directory);  // of those that it holds
 
   LogConfig log_config_;

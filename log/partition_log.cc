@@ -86,6 +86,8 @@ uint64_t PartitionLog::size_bytes() const {
 
 FilePosition PartitionLog::append_position() const { return {segments_.back()->size_bytes()}; }
 
+Offset PartitionLog::active_base_offset() const { return segments_.back()->base_offset(); }
+
 Offset PartitionLog::local_log_start_offset() const {
   return std::max(log_start_offset_, segments_.front()->base_offset());
 }

@@ -5,6 +5,9 @@
 // Errors: a full disk (kResourceExhausted) costs one call. Any other disk error takes the whole log dir offline, and
 // every later call that changes a log in it returns that error. A call that stops half way fails the log: see
 // failure().
+//
+// On a thread that serves clients, calls that take an IoQueue never wait for the disk. All other calls that use files
+// must be made through WithFiles, ReadFiles or TryToRead there.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -23,6 +26,7 @@
 #include <string>
 #include <vector>
 
+#include "log/append_turn.h"
 #include "log/asio.h"
 #include "log/async_event.h"
 #include "log/bytes.h"
@@ -52,6 +56,9 @@ enum class EmptyBatches {
   kRead,
   kSkip,  // unless nothing else follows
 };
+
+// Whether the caller of an append has checked the CRCs of its batches.
+enum class Crcs { kUnchecked, kChecked };
 
 struct CompactionLimits;
 struct CompactionPlan;
@@ -98,6 +105,20 @@ class PartitionLog {
                                                             const LogOpenOptions& options);
   ~PartitionLog();
 
+  // On a thread that serves clients.
+
+  // Does `work`, which makes blocking calls of this log, through IoQueue::DoPausable. It waits for the append or the
+  // other work under way, and later ones wait for it. While it is paused, others may still read offsets, sizes, epochs
+  // and producers, and raise the high watermark.
+  asio::awaitable<absl::Status> WithFiles(IoQueue& queue, absl::FunctionRef<absl::Status()> work);
+  // Calls `read`, which only reads this log. Returns false if that would have to wait: its result then means nothing.
+  bool TryToRead(absl::FunctionRef<void()> read) const;
+  // Tries to read, and calls `read` again through WithFiles if that fails.
+  asio::awaitable<void> ReadFiles(IoQueue& queue, absl::FunctionRef<void()> read);
+  // The turn that WithFiles takes, for work on many logs at once.
+  AppendTurn& files_turn() { return files_turn_; }
+  bool has_paused_work() const { return has_paused_work_; }  // WithFiles or an append waits for the disk
+
   // Appending.
 
   // Checks that `batches` can be appended next. REQUIRES: whole batches, whose framing was checked.
@@ -123,7 +144,11 @@ class PartitionLog {
   // The caller checks what a client's batches may contain (LOG-76..LOG-81). kInvalidArgument: a batch is larger than
   // segment.bytes.
   asio::awaitable<absl::StatusOr<Offset>> AppendAsLeader(IoQueue& queue, std::span<std::byte> batches,
-                                                         LeaderEpoch epoch);
+                                                         LeaderEpoch epoch, Crcs crcs = Crcs::kUnchecked);
+  // Does the same at once, as AppendNow does. nullopt: no record was written, so call AppendAsLeader.
+  // REQUIRES: the caller has checked the CRCs.
+  std::optional<absl::StatusOr<Offset>> AppendAsLeaderNow(IoQueue& queue, std::span<std::byte> batches,
+                                                          LeaderEpoch epoch);
 
   // Truncating and log start. All calls down to UpdateHighWatermark REQUIRE that no Append runs.
 
@@ -285,6 +310,7 @@ class PartitionLog {
   // Truncations since the log was opened. As long as it stays the same, so do the bytes at any place of a file.
   uint64_t truncations() const { return truncations_; }
   FilePosition append_position() const;  // where the next append goes, unless the log rolls first
+  Offset active_base_offset() const;     // of the last segment, which compaction leaves alone
   size_t segment_count() const { return segments_.size(); }
   // True if a Read from `offset` ends with its segment, although later ones have records below `bound`.
   bool HasMoreInLaterSegment(Offset offset, Offset bound) const { return SegmentEnd(FloorSegment(offset)) < bound; }
@@ -299,18 +325,27 @@ class PartitionLog {
   Segment& active() { return *segments_.back(); }
   size_t FloorSegment(Offset offset) const;  // the last one whose base is at or below `offset`, or the first
   Offset SegmentEnd(size_t number) const;    // the next one's base, or the log end
+  // REQUIRES: the caller has files_turn_.
+  asio::awaitable<absl::Status> DoInFilesTurn(IoQueue& queue, absl::FunctionRef<absl::Status()> work);
+  // Returns kResourceExhausted while other work on this log is paused.
+  absl::Status CheckNoPausedWork() const;
+  absl::Status StampBatches(std::span<std::byte> batches, LeaderEpoch epoch) const;
+  absl::Status CheckAtEnd(ByteSpan batches, Crcs crcs, size_t* good_bytes);
+  // `crcs`: nullopt if the batches need no check at all.
+  asio::awaitable<absl::Status> Append(IoQueue& queue, ByteSpan batches, WriteHint hint, std::optional<Crcs> crcs);
+  bool IsReadyForAppend();  // PrepareAppend would do nothing
   asio::awaitable<absl::Status> AppendChecked(IoQueue& queue, ByteSpan batches, WriteHint hint);
   asio::awaitable<absl::Status> WriteStaged(IoQueue& queue, ByteSpan run, WriteHint hint, Offset end);
-  asio::awaitable<absl::Status> Roll(IoQueue& queue, Offset base_offset, WriteHint hint);
+  asio::awaitable<absl::Status> RollFor(IoQueue& queue, const RecordBatchView& batch, WriteHint hint);
   // Stages all batches and returns the offset behind them. nullopt: the active segment has no room for all, and none is
   // staged.
   absl::StatusOr<std::optional<Offset>> StageAll(ByteSpan batches);
-  absl::Status FinishWrite(const absl::Status& written, ByteSpan run, Offset end);
+  absl::Status FinishWrite(const IoQueue& queue, const absl::Status& written, ByteSpan run, Offset end);
   // Does what few appends need first: takes back epochs, opens the active segment.
   absl::Status PrepareAppend();
   absl::Status UndoFailedAppend(const absl::Status& failed);  // returns why it failed
   absl::Status UndoUnwritten();                               // after a failed append
-  absl::Status CheckRun(ByteSpan batches, Offset next, LeaderEpoch epoch, const ProducerStateTable& before,
+  absl::Status CheckRun(ByteSpan batches, Offset next, LeaderEpoch epoch, const ProducerStateTable& before, Crcs crcs,
                         size_t* good_bytes) const;
   std::optional<absl::Status> TryAppendNow(IoQueue& queue, ByteSpan batches);
   void ReleaseFilesIfIdle();
@@ -318,13 +353,13 @@ class PartitionLog {
   void FailAsBrokenOff(absl::string_view what);  // an exception interrupted `what`
   absl::Status TakeBackEpochs();
   absl::Status StageBatch(const RecordBatchView& batch);
-  absl::Status ApplyToProducers(ByteSpan run);  // what was just written
-  absl::Status TakeProducerSnapshot();          // at the log end, unless there is one
-  absl::Status RewindProducers();               // to the log end, after a truncation
-  size_t FirstToFlush() const;                  // the segments before it are on the disk
+  absl::Status ApplyToProducers(const IoQueue& queue, ByteSpan run);  // what was just written
+  absl::Status TakeProducerSnapshot();                                // at the log end, unless there is one
+  absl::Status RewindProducers();                                     // to the log end, after a truncation
+  size_t FirstToFlush() const;                                        // the segments before it are on the disk
   struct FlushRound;
   absl::Status AddFilesToFlush(FlushRound& round);
-  asio::awaitable<absl::Status> SaveEpochs(IoQueue& queue);
+  asio::awaitable<absl::Status> SaveEpochsAndBegin(IoQueue& queue, FlushRound& round);
   asio::awaitable<absl::Status> FlushAlone(IoQueue& queue);
   asio::awaitable<void> FlushEnded();
   void EndFlush();
@@ -411,6 +446,8 @@ class PartitionLog {
   bool flush_running_ = false;                        // another Flush waits for its end
   std::unique_ptr<AsyncEvent> flush_ended_;           // nullptr until a Flush has to wait
   uint64_t truncations_ = 0;                          // see truncations()
+  AppendTurn files_turn_;                             // only used on a thread that serves clients
+  bool has_paused_work_ = false;
 };
 
 }  // namespace slipstream

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "log/check.h"
+#include "log/io/disk_call.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
 #include "log/record_batch.h"
@@ -32,16 +33,20 @@ absl::Status CheckThatItIsEmpty(FileIo& io, const std::filesystem::path& path) {
 }  // namespace
 
 absl::Status PartitionLog::CheckBatches(ByteSpan batches, size_t* good_bytes) {
+  return CheckAtEnd(batches, Crcs::kUnchecked, good_bytes);
+}
+
+absl::Status PartitionLog::CheckAtEnd(ByteSpan batches, Crcs crcs, size_t* good_bytes) {
   SLIP_RETURN_IF_ERROR(TakeBackEpochs());
-  return CheckRun(batches, log_end_offset_, epochs_->latest_epoch().value_or(LeaderEpoch{0}), producers_, good_bytes);
+  return CheckRun(batches, log_end_offset_, latest_epoch().value_or(LeaderEpoch{0}), producers_, crcs, good_bytes);
 }
 
 absl::Status PartitionLog::CheckBatchesOfLogFrom(Offset start, ByteSpan batches, size_t* good_bytes) const {
-  return CheckRun(batches, start, LeaderEpoch{0}, ProducerStateTable(), good_bytes);
+  return CheckRun(batches, start, LeaderEpoch{0}, ProducerStateTable(), Crcs::kUnchecked, good_bytes);
 }
 
 absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch epoch, const ProducerStateTable& before,
-                                    size_t* good_bytes) const {
+                                    Crcs crcs, size_t* good_bytes) const {
   BatchWalker walker(batches);
   bool first = true;
   ProducerRunCheck producers(before);
@@ -62,7 +67,7 @@ absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch e
     const LeaderEpoch batch_epoch = batch.partition_leader_epoch();
     if (batch_epoch != LeaderEpoch{} && batch_epoch < epoch)
       return refuse("leader epoch ", batch_epoch.value, " after ", epoch.value);
-    if (!batch.CrcValid()) return refuse("its CRC is wrong");
+    if (crcs == Crcs::kUnchecked && !batch.CrcValid()) return refuse("its CRC is wrong");
     if (const absl::Status allowed = producers.Check(batch); !allowed.ok()) return refuse(allowed.message());
     next = batch.next_offset();
     epoch = std::max(epoch, batch_epoch);
@@ -76,10 +81,24 @@ absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch e
 
 asio::awaitable<absl::Status> PartitionLog::AppendAsFollower(IoQueue& queue, ByteSpan batches, WriteHint hint,
                                                              bool checked) {
+  return Append(queue, batches, hint, checked ? std::nullopt : std::optional(Crcs::kUnchecked));
+}
+
+asio::awaitable<absl::Status> PartitionLog::Append(IoQueue& queue, ByteSpan batches, WriteHint hint,
+                                                   std::optional<Crcs> crcs) {
+  std::optional<TurnRelease> turn;
+  if (queue.serves_clients()) {
+    co_await files_turn_.Take();
+    turn.emplace(files_turn_);
+  }
+
   SLIP_CO_RETURN_IF_ERROR(Usable());
-  if (!checked) SLIP_CO_RETURN_IF_ERROR(CheckBatches(batches));
-  SLIP_CO_RETURN_IF_ERROR(PrepareAppend());
+  if (crcs) SLIP_CO_RETURN_IF_ERROR(CheckAtEnd(batches, *crcs, /*good_bytes=*/nullptr));
   absl::Status appended;
+  const auto prepare = [this] { return PrepareAppend(); };
+  if (!IsReadyForAppend()) appended = co_await DoInFilesTurn(queue, prepare);
+  if (!appended.ok()) co_return appended;
+
   try {
     appended = co_await AppendChecked(queue, batches, hint);
   } catch (...) {
@@ -102,13 +121,15 @@ std::optional<absl::Status> PartitionLog::AppendNow(IoQueue& queue, ByteSpan bat
 }
 
 std::optional<absl::Status> PartitionLog::TryAppendNow(IoQueue& queue, ByteSpan batches) {
-  const bool prepared = healthy() && !epochs_ahead_ && active().ready_for_append();
-  if (!prepared) SLIP_RETURN_IF_ERROR(PrepareAppend());
+  if (!IsReadyForAppend() || !files_turn_.is_free()) {
+    if (queue.serves_clients()) return std::nullopt;
+    SLIP_RETURN_IF_ERROR(PrepareAppend());
+  }
   if (!active().WritesNow(queue, batches.size())) return std::nullopt;
   const absl::StatusOr<std::optional<Offset>> end = StageAll(batches);
   if (!end.ok()) return UndoFailedAppend(end.status());
   if (*end) {
-    absl::Status appended = FinishWrite(active().WriteStagedNow(queue, batches), batches, **end);
+    absl::Status appended = FinishWrite(queue, active().WriteStagedNow(queue, batches), batches, **end);
     if (!appended.ok()) appended = UndoFailedAppend(appended);
     ReleaseFilesIfScarce();
     return appended;
@@ -116,6 +137,8 @@ std::optional<absl::Status> PartitionLog::TryAppendNow(IoQueue& queue, ByteSpan 
   epochs_ahead_ = std::exchange(epochs_staged_, false);
   return std::nullopt;
 }
+
+bool PartitionLog::IsReadyForAppend() { return healthy() && !epochs_ahead_ && active().ready_for_append(); }
 
 absl::Status PartitionLog::PrepareAppend() {
   SLIP_RETURN_IF_ERROR(Usable());
@@ -154,23 +177,41 @@ absl::Status PartitionLog::TakeBackEpochs() {
   return absl::OkStatus();
 }
 
-asio::awaitable<absl::StatusOr<Offset>> PartitionLog::AppendAsLeader(IoQueue& queue, std::span<std::byte> batches,
-                                                                     LeaderEpoch epoch) {
-  const Offset first = log_end_offset_;
-  Offset next = first;
+absl::Status PartitionLog::StampBatches(std::span<std::byte> batches, LeaderEpoch epoch) const {
+  Offset next = log_end_offset_;
   BatchWalker walker(batches);
   while (walker.Next()) {
     const std::span<std::byte> batch = batches.subspan(walker.position().value, walker.batch().bytes().size());
     if (batch.size() > static_cast<size_t>(config_.segment_bytes))
-      co_return absl::InvalidArgumentError(absl::StrCat(partition_.ToString(), ": batch of ", batch.size(),
-                                                        " bytes is above segment.bytes, ", config_.segment_bytes));
+      return absl::InvalidArgumentError(absl::StrCat(partition_.ToString(), ": batch of ", batch.size(),
+                                                     " bytes is above segment.bytes, ", config_.segment_bytes));
     StampBaseOffset(batch, next);
     StampLeaderEpoch(batch, epoch);
     next = RecordBatchView(batch).next_offset();
   }
-  const absl::Status appended = co_await AppendAsFollower(queue, batches, WriteHint::kCached);
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<Offset>> PartitionLog::AppendAsLeader(IoQueue& queue, std::span<std::byte> batches,
+                                                                     LeaderEpoch epoch, Crcs crcs) {
+  const Offset first = log_end_offset_;
+  SLIP_CO_RETURN_IF_ERROR(StampBatches(batches, epoch));
+  const absl::Status appended = co_await Append(queue, batches, WriteHint::kCached, crcs);
   if (!appended.ok()) co_return appended;
   co_return first;
+}
+
+std::optional<absl::StatusOr<Offset>> PartitionLog::AppendAsLeaderNow(IoQueue& queue, std::span<std::byte> batches,
+                                                                      LeaderEpoch epoch) {
+  if (!IsReadyForAppend()) return std::nullopt;
+
+  const Offset first = log_end_offset_;
+  SLIP_RETURN_IF_ERROR(StampBatches(batches, epoch));
+  SLIP_RETURN_IF_ERROR(CheckAtEnd(batches, Crcs::kChecked, /*good_bytes=*/nullptr));
+  const std::optional<absl::Status> appended = AppendNow(queue, batches);
+  if (!appended) return std::nullopt;
+  if (!appended->ok()) return *appended;
+  return first;
 }
 
 absl::Status PartitionLog::StageBatch(const RecordBatchView& batch) {
@@ -198,12 +239,7 @@ asio::awaitable<absl::Status> PartitionLog::AppendChecked(IoQueue& queue, ByteSp
           co_await WriteStaged(queue, batches.subspan(run_begin, walker.position().value - run_begin), hint, end);
       if (!written.ok()) co_return written;
       run_begin = walker.position().value;
-      // The new segment begins where the last batch ends, even if the next batch comes after a gap: recovery could not
-      // tell a gap between segments from lost batches. It begins behind the gap only if that is too large for a
-      // relative offset (LOG-170).
-      SLIP_CO_ASSIGN_OR_RETURN(const Offset batches_end, active().BatchesEnd());
-      const bool fits = batch.last_offset() - batches_end <= kRelativeOffsetMax;
-      const absl::Status rolled = co_await Roll(queue, fits ? batches_end : batch.base_offset(), hint);
+      const absl::Status rolled = co_await RollFor(queue, batch, hint);
       if (!rolled.ok()) co_return rolled;
     }
     if (const absl::Status staged = StageBatch(batch); !staged.ok()) {
@@ -219,7 +255,7 @@ asio::awaitable<absl::Status> PartitionLog::AppendChecked(IoQueue& queue, ByteSp
 asio::awaitable<absl::Status> PartitionLog::WriteStaged(IoQueue& queue, ByteSpan run, WriteHint hint, Offset end) {
   if (run.empty()) co_return absl::OkStatus();
   const absl::Status written = co_await active().WriteStaged(queue, run, hint);
-  co_return FinishWrite(written, run, end);
+  co_return FinishWrite(queue, written, run, end);
 }
 
 absl::StatusOr<std::optional<Offset>> PartitionLog::StageAll(ByteSpan batches) {
@@ -237,7 +273,7 @@ absl::StatusOr<std::optional<Offset>> PartitionLog::StageAll(ByteSpan batches) {
   return std::optional(end);
 }
 
-absl::Status PartitionLog::FinishWrite(const absl::Status& written, ByteSpan run, Offset end) {
+absl::Status PartitionLog::FinishWrite(const IoQueue& queue, const absl::Status& written, ByteSpan run, Offset end) {
   if (!written.ok()) return written;
   if (!write_error_.ok()) write_error_ = absl::OkStatus();
   log_end_offset_ = end;
@@ -248,16 +284,21 @@ absl::Status PartitionLog::FinishWrite(const absl::Status& written, ByteSpan run
   // Without producers there is nothing more to do. A flush may have failed the log meanwhile.
   if (!std::exchange(producers_staged_, false)) return failure_;
   // The records are written and cannot be taken back, so an error from here on fails the log (LOG-62).
-  return FailUnlessOk(ApplyToProducers(run), "cannot index an aborted transaction");
+  return FailUnlessOk(ApplyToProducers(queue, run), "cannot index an aborted transaction");
 }
 
-absl::Status PartitionLog::ApplyToProducers(ByteSpan run) {
+absl::Status PartitionLog::ApplyToProducers(const IoQueue& queue, ByteSpan run) {
   BatchWalker walker(run);
   while (walker.Next()) {
     const std::optional<CompletedTransaction> completed = producers_.Apply(walker.batch());
     if (!completed || !completed->aborted) continue;
-    SLIP_RETURN_IF_ERROR(active().AppendAborted(IndexEntryOf(*completed, producers_)));
-    names_unsynced_ = true;  // this may have created the file
+    const AbortedTransactionEntry aborted = IndexEntryOf(*completed, producers_);
+    if (queue.serves_clients()) {
+      active().NoteAborted(aborted);  // after a crash before the next flush, recovery finds the marker
+    } else {
+      SLIP_RETURN_IF_ERROR(active().AppendAborted(aborted));
+    }
+    names_unsynced_ = true;  // the file may be new
   }
   return absl::OkStatus();
 }
@@ -274,22 +315,38 @@ absl::Status PartitionLog::TakeProducerSnapshot() {
   return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> PartitionLog::Roll(IoQueue& queue, Offset base_offset, WriteHint hint) {
-  SLIP_CHECK_GT(base_offset, active().base_offset());
-  SLIP_CO_RETURN_IF_ERROR(active().Seal());
+asio::awaitable<absl::Status> PartitionLog::RollFor(IoQueue& queue, const RecordBatchView& batch, WriteHint hint) {
+  Offset base_offset;
+  const auto seal = [&]() -> absl::Status {
+    // The new segment begins where the last batch ends, even if the next batch comes after a gap: recovery could not
+    // tell a gap between segments from lost batches. It begins behind the gap only if that is too large for a relative
+    // offset (LOG-170).
+    SLIP_ASSIGN_OR_RETURN(const Offset batches_end, active().BatchesEnd());
+    base_offset = batch.last_offset() - batches_end <= kRelativeOffsetMax ? batches_end : batch.base_offset();
+    SLIP_CHECK_GT(base_offset, active().base_offset());
+    return active().Seal();
+  };
+  const absl::Status sealed = co_await DoInFilesTurn(queue, seal);
+  if (!sealed.ok()) co_return sealed;
+
   // While catching up the records are already on their way to the disk, and this wait is short. At the tail it may be
   // long, and producers wait for this append: the owner flushes later (FlushDue), and the recovery point stays until
-  // then.
-  if (hint == WriteHint::kBulk) {
+  // then. A thread that serves clients never flushes here: the flush would wait for the turn that this append holds.
+  if (hint == WriteHint::kBulk && !queue.serves_clients()) {
     const absl::Status flushed = co_await Flush(queue);
     if (!flushed.ok()) co_return flushed;
   }
-  co_return StartSegment(base_offset);
+
+  const auto start = [&] { return StartSegment(base_offset); };
+  co_return co_await DoInFilesTurn(queue, start);
 }
 
 absl::Status PartitionLog::StartSegment(Offset base_offset) {
-  SLIP_RETURN_IF_ERROR(CheckThatItIsEmpty(io_, directory_ / SegmentFileName(base_offset, kLogSuffix)));
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Segment> segment, Segment::Create(io_, directory_, base_offset, config_));
+  const auto create = [&]() -> absl::StatusOr<std::unique_ptr<Segment>> {
+    SLIP_RETURN_IF_ERROR(CheckThatItIsEmpty(io_, directory_ / SegmentFileName(base_offset, kLogSuffix)));
+    return Segment::Create(io_, directory_, base_offset, config_);
+  };
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Segment> segment, CallDisk(create));
   names_unsynced_ = true;
   segments_.push_back(std::move(segment));
   KeepOpen(*segments_[segments_.size() - 2]);

@@ -8,6 +8,7 @@
 #include "log/compaction/cleanable_range.h"
 #include "log/compaction/compaction.h"
 #include "log/compaction/segment_swap.h"
+#include "log/io/disk_call.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
 #include "log/segment.h"
@@ -167,7 +168,7 @@ absl::Status PartitionLog::SwapIn(const Compaction& compaction) {
     fresh.push_back(std::move(segment));
   }
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::filesystem::path> marked,
-                        SwapSegments(io_, directory_, cleaned, replaced));
+                        CallDisk([&] { return SwapSegments(io_, directory_, cleaned, replaced); }));
   dirty_times_.clear();
   RemoveLater(marked);
   for (const std::unique_ptr<Segment>& segment : fresh) segment->SwappedIn();

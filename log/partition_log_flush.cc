@@ -49,6 +49,7 @@ absl::Status PartitionLog::AddFilesToFlush(FlushRound& round) {
 }
 
 absl::StatusOr<PartitionLog::FlushRound> PartitionLog::BeginFlush() {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   SLIP_RETURN_IF_ERROR(Usable());
   SLIP_RETURN_IF_ERROR(epochs_->Save());
   return BeginRound();
@@ -119,26 +120,38 @@ asio::awaitable<void> PartitionLog::FlushEnded() {
 }
 
 // Saves the epochs as LeaderEpochCache::Save does, without blocking the thread. Appends and truncations may change them
-// meanwhile: then they are written again.
-asio::awaitable<absl::Status> PartitionLog::SaveEpochs(IoQueue& queue) {
-  while (epochs_->unsaved()) {
-    SLIP_CO_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, epochs_->WriteUnsaved());
-    const uint32_t changes = epochs_->changes();
-    const absl::Status synced = co_await queue.Sync(*file);
+// meanwhile: then they are written again. No append comes between their last save and the start of the round.
+asio::awaitable<absl::Status> PartitionLog::SaveEpochsAndBegin(IoQueue& queue, FlushRound& round) {
+  std::unique_ptr<File> temporary;  // of the epochs
+  uint32_t changes = 0;
+  const auto step = [&]() -> absl::Status {
+    if (std::exchange(temporary, nullptr) != nullptr && epochs_->changes() == changes) {
+      SLIP_RETURN_IF_ERROR(epochs_->FinishSave());
+      names_unsynced_ = true;
+    }
+    SLIP_ASSIGN_OR_RETURN(temporary, epochs_->WriteUnsaved());
+    changes = epochs_->changes();
+    if (temporary != nullptr) return absl::OkStatus();
+
+    SLIP_RETURN_IF_ERROR(Usable());
+    SLIP_ASSIGN_OR_RETURN(round, BeginRound());
+    return absl::OkStatus();
+  };
+
+  for (;;) {
+    const absl::Status stepped = co_await WithFiles(queue, step);
+    if (!stepped.ok() || temporary == nullptr) co_return stepped;
+    const absl::Status synced = co_await queue.Sync(*temporary);
     if (!synced.ok()) co_return FailFlush(synced);
-    if (epochs_->changes() != changes) continue;
-    SLIP_CO_RETURN_IF_ERROR(epochs_->FinishSave());
-    names_unsynced_ = true;
   }
-  co_return Usable();
 }
 
 asio::awaitable<absl::Status> PartitionLog::FlushAlone(IoQueue& queue) {
   SLIP_CO_RETURN_IF_ERROR(Usable());
-  const absl::Status saved = co_await SaveEpochs(queue);
-  if (!saved.ok()) co_return saved;
-  // The round holds the files: a truncation may remove their segments before the fsyncs are done.
-  SLIP_CO_ASSIGN_OR_RETURN(const FlushRound round, BeginRound());
+  FlushRound round;  // holds the files: a truncation may remove their segments before the fsyncs are done
+  const absl::Status begun = co_await SaveEpochsAndBegin(queue, round);
+  if (!begun.ok()) co_return begun;
+
   const std::span all(round.files);
   absl::Status synced = co_await queue.SyncAll(all.first(all.size() - (round.names ? 1 : 0)));
   if (synced.ok() && round.names) synced = co_await queue.Sync(*all.back());

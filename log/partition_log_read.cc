@@ -25,6 +25,7 @@ void PartitionLog::KeepOpen(Segment& segment) {
 }
 
 absl::StatusOr<LogSlice> PartitionLog::Read(Offset offset, Offset bound, uint64_t bytes_max, EmptyBatches empty) {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   const Offset start = local_log_start_offset();
   if (offset < start || offset > log_end_offset_)
     return absl::OutOfRangeError(absl::StrCat(partition_.ToString(), ": offset ", offset.value, " is not within ",
@@ -72,6 +73,7 @@ absl::StatusOr<std::vector<AbortedTransactionEntry>> PartitionLog::AbortedTransa
                                                                                        const LogSlice& slice) {
   std::vector<AbortedTransactionEntry> aborted;
   if (slice.file == nullptr) return aborted;
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   const absl::Cleanup release = [this] { ReleaseFilesIfScarce(); };
   size_t number = FloorSegment(offset);
   while (number + 1 < segments_.size() && segments_[number]->path() != slice.file->path()) ++number;
@@ -91,6 +93,7 @@ absl::StatusOr<std::vector<AbortedTransactionEntry>> PartitionLog::AbortedTransa
 }
 
 absl::StatusOr<std::optional<std::pair<Timestamp, Offset>>> PartitionLog::OffsetForTimestamp(Timestamp timestamp) {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   const absl::Cleanup release = [this] { ReleaseFilesIfScarce(); };
   for (size_t i = FloorSegment(log_start_offset_); i < segments_.size(); ++i) {
     Segment& segment = *segments_[i];

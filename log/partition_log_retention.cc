@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "log/io/disk_call.h"
 #include "log/partition_log.h"
 #include "log/segment.h"
 #include "log/status.h"
@@ -17,6 +18,7 @@ constexpr std::chrono::milliseconds kProducerCheckInterval = std::chrono::minute
 }  // namespace
 
 absl::Status PartitionLog::Maintain(Timestamp now) {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   SLIP_RETURN_IF_ERROR(Usable());
   SLIP_RETURN_IF_ERROR(DeleteOldSegments(now));
   if (producers_checked_ < Timestamp{0}) producers_checked_ = now;
@@ -24,6 +26,7 @@ absl::Status PartitionLog::Maintain(Timestamp now) {
     producers_.ExpireBefore(now, config_.producer_id_expiration);
     producers_checked_ = now;
   }
+  active().WriteAborted().IgnoreError();  // or the next flush does it, and reports the error
   ReleaseFilesIfIdle();
   return absl::OkStatus();
 }
@@ -39,6 +42,7 @@ void PartitionLog::ReleaseFilesIfIdle() {
 }
 
 void PartitionLog::ReleaseFilesIfScarce() {
+  if (!CheckNoPausedWork().ok()) return;
   active().ReleaseIfScarce();
   if (open_segment_ != nullptr) open_segment_->ReleaseIfScarce();
 }
@@ -90,7 +94,7 @@ absl::StatusOr<Timestamp> PartitionLog::LargestTimestamp(Segment& segment) {
 
 absl::Status PartitionLog::MarkDeleted(Offset base_offset) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::filesystem::path> marked,
-                        Segment::MarkDeleted(io_, directory_, base_offset));
+                        CallDisk([&] { return Segment::MarkDeleted(io_, directory_, base_offset); }));
   RemoveLater(marked);
   std::erase(snapshots_, base_offset);  // renamed with its segment
   names_unsynced_ = true;

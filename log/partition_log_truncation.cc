@@ -42,6 +42,7 @@ bool PartitionLog::Removes(Offset offset) const {
 }
 
 absl::Status PartitionLog::TruncateTo(Offset offset) {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   SLIP_RETURN_IF_ERROR(Usable());
   if (offset < Offset{0})
     return absl::InvalidArgumentError(
@@ -101,6 +102,7 @@ absl::Status PartitionLog::RewindProducers() {
 }
 
 absl::Status PartitionLog::TruncateFullyAndStartAt(Offset offset) {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   SLIP_RETURN_IF_ERROR(Usable());
   if (offset < Offset{0})
     return absl::InvalidArgumentError(absl::StrCat(partition_.ToString(), ": cannot start at offset ", offset.value));
@@ -130,6 +132,7 @@ absl::Status PartitionLog::TruncateFullyAndStartAt(Offset offset) {
 }
 
 absl::Status PartitionLog::MaybeIncrementLogStartOffset(Offset offset) {
+  SLIP_RETURN_IF_ERROR(CheckNoPausedWork());
   SLIP_RETURN_IF_ERROR(Usable());
   if (offset <= log_start_offset_) return absl::OkStatus();
   if (offset > high_watermark_)

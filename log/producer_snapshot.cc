@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "log/crc32c.h"
+#include "log/io/disk_call.h"
 #include "log/segment_name.h"
 #include "log/status.h"
 
@@ -93,11 +94,13 @@ absl::StatusOr<std::shared_ptr<File>> WriteProducerSnapshot(FileIo& io, const st
   std::filesystem::path temporary = path;
   temporary += ".tmp";
   const std::string content = EncodeProducerSnapshot(table);
-  SLIP_RETURN_IF_ERROR(io.Remove(temporary));
-  SLIP_ASSIGN_OR_RETURN(std::shared_ptr<File> file, io.Open(temporary, OpenMode::kCreateNew));
-  SLIP_RETURN_IF_ERROR(file->WriteAt(AsBytes(content), FilePosition{0}));
-  SLIP_RETURN_IF_ERROR(io.Rename(temporary, path));
-  return file;
+  return CallDisk([&]() -> absl::StatusOr<std::shared_ptr<File>> {
+    SLIP_RETURN_IF_ERROR(io.Remove(temporary));
+    SLIP_ASSIGN_OR_RETURN(std::shared_ptr<File> file, io.Open(temporary, OpenMode::kCreateNew));
+    SLIP_RETURN_IF_ERROR(file->WriteAt(AsBytes(content), FilePosition{0}));
+    SLIP_RETURN_IF_ERROR(io.Rename(temporary, path));
+    return file;
+  });
 }
 
 absl::StatusOr<std::vector<Offset>> ListProducerSnapshots(FileIo& io, const std::filesystem::path& directory) {

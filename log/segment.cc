@@ -7,6 +7,7 @@
 
 #include "log/batch_header_reader.h"
 #include "log/check.h"
+#include "log/io/disk_call.h"
 #include "log/io/open_files.h"
 #include "log/log_config.h"
 #include "log/segment_name.h"
@@ -57,6 +58,7 @@ absl::StatusOr<std::unique_ptr<Segment>> Segment::CreateMarked(FileIo& io, const
   SLIP_ASSIGN_OR_RETURN(segment->file_, io.Open(segment->path(), OpenMode::kCreateNew));
   segment->scarce_ = NearsOpenFilesLimit(segment->file_->descriptor());
   segment->time_index_checked_ = true;
+  segment->may_have_aborted_ = false;
   const absl::Status loaded = segment->LoadForAppend();
   if (loaded.ok()) return segment;
   // The segment before it may go on growing. Then an empty one in its middle would hide records from the next start.
@@ -134,12 +136,23 @@ absl::StatusOr<bool> Segment::IndexesEndWithin(Offset end) {
   return indexes().times.count() == 0 || last_time.offset < end;
 }
 
+absl::StatusOr<std::vector<AbortedTransactionEntry>> Segment::AbortedTransactions() {
+  if (!may_have_aborted_) return std::vector<AbortedTransactionEntry>();
+  SLIP_ASSIGN_OR_RETURN(std::vector<AbortedTransactionEntry> entries, indexes().transactions.Entries());
+  may_have_aborted_ = !entries.empty();
+  return entries;
+}
+
+absl::Status Segment::OpenFiles() {
+  SLIP_RETURN_IF_ERROR(LogFile().status());
+  SLIP_RETURN_IF_ERROR(indexes().offsets.Load());
+  return indexes().times.Load();
+}
+
 absl::Status Segment::LoadForAppend(Offset end) {
   if (torn_) SLIP_RETURN_IF_ERROR(CutLogFile());
   if (loaded_) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, LogFile());
-  SLIP_RETURN_IF_ERROR(indexes().offsets.Load());
-  SLIP_RETURN_IF_ERROR(indexes().times.Load());
+  SLIP_RETURN_IF_ERROR(CallDisk([this] { return OpenFiles(); }));
   if (known_) {  // only the files were closed
     loaded_ = true;
     return absl::OkStatus();
@@ -151,7 +164,7 @@ absl::Status Segment::LoadForAppend(Offset end) {
   progress.offset_entries = indexes().offsets.count();
   progress.time_entries = indexes().times.count();
   SLIP_ASSIGN_OR_RETURN(progress.max_timestamp, indexes().times.LastEntry());
-  BatchHeaderReader first(*file, FilePosition{0}, FilePosition{written_.bytes});
+  BatchHeaderReader first(*file_, FilePosition{0}, FilePosition{written_.bytes});
   SLIP_ASSIGN_OR_RETURN(const bool any, first.Next());
   if (any) progress.first_timestamp = first.header().max_timestamp();
   written_ = staged_ = progress;
@@ -201,15 +214,29 @@ void Segment::Unstage() {
 asio::awaitable<absl::Status> Segment::WriteStaged(IoQueue& queue, ByteSpan run, WriteHint hint) {
   SLIP_CHECK_EQ(run.size(), staged_.bytes - written_.bytes);
   const std::shared_ptr<File> file = file_;
-  const absl::StatusOr<bool> direct = UseDirect(hint);
-  absl::Status write = direct.status();
-  if (direct.ok() && *direct) {
+  bool is_direct = false;
+  const auto choose = [&]() -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(is_direct, UseDirect(hint));
+    return absl::OkStatus();
+  };
+  const bool stays_cached =
+      hint == WriteHint::kCached && direct_ == nullptr && config_.write_mode != WriteMode::kDirect;
+  absl::Status write;
+  if (!stays_cached) write = co_await queue.DoPausable(choose);  // a change of the mode opens or truncates the file
+
+  if (write.ok() && is_direct) {
     write = co_await direct_->Append(queue, run);
-  } else if (direct.ok()) {
-    const WriteHint kept = config_.write_mode == WriteMode::kBuffered ? WriteHint::kCached : hint;
-    write = co_await queue.Write(*file, run, FilePosition{written_.bytes}, kept);
+  } else if (write.ok()) {
+    write = co_await queue.Write(*file, run, FilePosition{written_.bytes}, HintForQueue(hint, run.size()));
   }
   co_return FinishWrite(write);
+}
+
+WriteHint Segment::HintForQueue(WriteHint hint, size_t bytes) const {
+  if (config_.write_mode == WriteMode::kBuffered) return WriteHint::kCached;
+  if (hint != WriteHint::kAwaited) return hint;
+  const bool drops_pages = config_.write_mode == WriteMode::kUncached && bytes >= kUncachedBytesMin;
+  return drops_pages ? WriteHint::kUncached : WriteHint::kCached;
 }
 
 bool Segment::WritesNow(const IoQueue& queue, size_t bytes) const {
@@ -239,14 +266,18 @@ absl::Status Segment::FinishWrite(const absl::Status& written) {
 // modes are not timed: a trial would mostly measure what else the machine does. `scripts/compare follow --settings`
 // shows them side by side.
 absl::StatusOr<bool> Segment::UseDirect(WriteHint hint) {
-  const bool bulk = hint != WriteHint::kCached;
+  const bool bulk = hint == WriteHint::kUncached || hint == WriteHint::kBulk;
   // Direct writes end at a block boundary, which may lie beyond the largest size of a .log (LOG-72).
   if (staged_.bytes > kLogBytesMax - kDirectAlignmentMax) {
     if (direct_ != nullptr) SLIP_RETURN_IF_ERROR(CutLogFile());
     return false;
   }
   if (config_.write_mode == WriteMode::kUncached || config_.write_mode == WriteMode::kBuffered) return false;
-  small_writes_ = bulk || config_.write_mode == WriteMode::kDirect ? 0 : small_writes_ + 1;
+  if (bulk || config_.write_mode == WriteMode::kDirect) {
+    small_writes_ = 0;
+  } else {
+    small_writes_ = hint == WriteHint::kAwaited ? kSmallWritesMax : std::min(small_writes_ + 1, kSmallWritesMax);
+  }
   if (direct_ != nullptr) {
     // One small write between large ones is no reason to change; several in a row show that the tail is reached.
     if (small_writes_ < kSmallWritesMax) return true;
@@ -254,8 +285,8 @@ absl::StatusOr<bool> Segment::UseDirect(WriteHint hint) {
     return false;
   }
   if (small_writes_ > 0) return false;
-  SLIP_ASSIGN_OR_RETURN(direct_,
-                        DirectAppender::Create(file_, written_.bytes, static_cast<uint64_t>(config_.segment_bytes)));
+  const auto size_max = static_cast<uint64_t>(config_.segment_bytes);
+  SLIP_ASSIGN_OR_RETURN(direct_, CallDisk([&] { return DirectAppender::Create(file_, written_.bytes, size_max); }));
   if (direct_ == nullptr && config_.write_mode == WriteMode::kDirect)
     return absl::FailedPreconditionError(
         absl::StrCat("log.write.mode is direct, but the file system of ", path().native(), " has no direct writes"));
@@ -305,6 +336,7 @@ absl::StatusOr<std::vector<std::shared_ptr<File>>> Segment::FilesToSync() {
   SLIP_RETURN_IF_ERROR(indexes().times.entries().Flush());
   files.push_back(indexes().offsets.entries().file());
   files.push_back(indexes().times.entries().file());
+  if (!may_have_aborted_) return files;
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> aborted, indexes().transactions.FileToSync());
   if (aborted != nullptr) files.push_back(aborted);
   return files;

@@ -98,9 +98,15 @@ class Segment {
 
   // Adds a transaction whose abort marker was just written to this segment to its transaction index (LOG-121).
   absl::Status AppendAborted(const AbortedTransactionEntry& entry) {
-    indexes_unsynced_ = true;
+    indexes_unsynced_ = may_have_aborted_ = true;
     return indexes().transactions.Append(entry);
   }
+  // Does the same in memory, without opening the file. WriteAborted writes it, as do Seal, FilesToSync and Release.
+  void NoteAborted(const AbortedTransactionEntry& entry) {
+    indexes_unsynced_ = may_have_aborted_ = true;
+    indexes().transactions.AppendLater(entry);
+  }
+  absl::Status WriteAborted() { return indexes_ == nullptr ? absl::OkStatus() : indexes_->transactions.Flush(); }
 
   // Adds the last time index entry, writes both indexes to their files and truncates the .log to its content (LOG-86).
   absl::Status Seal();
@@ -142,9 +148,7 @@ class Segment {
   // MaxTimestamp. Where batches are unreadable, the time of the file counts.
   absl::StatusOr<bool> HasRecordFrom(Timestamp time);
   absl::StatusOr<std::shared_ptr<File>> LogFile();
-  absl::StatusOr<std::vector<AbortedTransactionEntry>> AbortedTransactions() {
-    return indexes().transactions.Entries();
-  }
+  absl::StatusOr<std::vector<AbortedTransactionEntry>> AbortedTransactions();
   // Returns an offset that is not below any in the `bytes` from `from` on; nullopt: they may reach the segment's end
   // (LOG-151).
   absl::StatusOr<std::optional<Offset>> UpperBoundOffset(FilePosition from, uint64_t bytes);
@@ -197,11 +201,13 @@ class Segment {
     return *indexes_;
   }
   void MakeIndexes();
+  absl::Status OpenFiles();
   absl::StatusOr<bool> IndexesEndWithin(Offset end);
   absl::Status Account(const RecordBatchView& header, uint64_t size, Progress& progress);
   absl::Status ResetIndexes(Progress& progress);
   absl::Status CutLogFile();
   absl::StatusOr<bool> UseDirect(WriteHint hint);  // true: direct_ is set and does the next write
+  WriteHint HintForQueue(WriteHint hint, size_t bytes) const;
   absl::Status FinishWrite(const absl::Status& written);
   absl::Status ReloadMaxTimestamp();
   absl::StatusOr<TimeIndexEntry> MaxTimestampEntry();
@@ -223,9 +229,11 @@ class Segment {
   bool torn_ = false;                       // the file may be longer than written_.bytes
   bool log_unsynced_ = true, indexes_unsynced_ = true;  // changed since the last MarkSynced
   bool closed_unsynced_ = false;
-  bool time_index_checked_ = false;  // it was made from the batches, or compared with them
-  Timestamp newest_seen_;            // by HasRecordFrom, which need not read the batches again until then
-  Progress written_, staged_;        // staged_ is ahead of written_ only during an append
+  bool time_index_checked_ = false;                // it was made from the batches, or compared with them
+  bool may_have_aborted_ = true;                   // false: the transaction index is known to be empty
+  std::optional<TimeIndexEntry> last_time_entry_;  // counts until known_; saves retention from opening the index
+  Timestamp newest_seen_;                          // by HasRecordFrom, which need not read the batches again until then
+  Progress written_, staged_;                      // staged_ is ahead of written_ only during an append
 };
 
 }  // namespace slipstream

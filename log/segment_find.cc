@@ -166,7 +166,10 @@ absl::StatusOr<bool> Segment::EndsOnBatch() {
 
 absl::StatusOr<TimeIndexEntry> Segment::MaxTimestampEntry() {
   if (known_) return written_.max_timestamp;
-  return indexes().times.LastEntry();
+  if (!last_time_entry_) {
+    SLIP_ASSIGN_OR_RETURN(last_time_entry_, indexes().times.LastEntry());
+  }
+  return *last_time_entry_;
 }
 
 // Compares the last entry with the batch that it names, and with the last batch.

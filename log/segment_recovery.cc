@@ -3,6 +3,7 @@
 
 #include "log/batch_header_reader.h"
 #include "log/check.h"
+#include "log/io/disk_call.h"
 #include "log/old_message.h"
 #include "log/segment.h"
 #include "log/segment_scan.h"
@@ -20,6 +21,9 @@ absl::Status Segment::ResetIndexes(Progress& progress) {
 
 absl::Status Segment::RebuildIndexes() {
   SLIP_CHECK_EQ(staged_.bytes, written_.bytes);
+  // A refusal half way would leave the indexes incomplete, so this provokes it first.
+  if (CurrentDiskWait() == DiskWait::kIsRefused) return WaitForDisk([] {});
+
   const uint64_t size = written_.bytes;
   Progress progress;
   SLIP_RETURN_IF_ERROR(ResetIndexes(progress));
@@ -40,6 +44,7 @@ absl::StatusOr<uint64_t> Segment::Recover(std::vector<std::byte>& buffer,
   Progress progress;
   SLIP_RETURN_IF_ERROR(ResetIndexes(progress));
   indexes().transactions.ForgetAll();
+  may_have_aborted_ = true;
   SegmentScan scan(*file, size, buffer, ScanMode::kDirect);
   Offset next = name_.base_offset;
   for (;;) {

@@ -66,7 +66,7 @@ absl::StatusOr<TransactionIndex::Tail> TransactionIndex::LoadTail() {
 absl::Status TransactionIndex::Append(const AbortedTransactionEntry& entry) {
   if (!replaces_file_) {
     absl::Status written = Flush();
-    if (written.ok()) written = Write(entry);
+    if (written.ok()) written = Write(std::span(&entry, 1));
     if (!absl::IsResourceExhausted(written)) return written;
   }
   unwritten_.push_back(entry);
@@ -75,25 +75,31 @@ absl::Status TransactionIndex::Append(const AbortedTransactionEntry& entry) {
 
 absl::Status TransactionIndex::Flush() {
   if (replaces_file_) return Replace();
-  while (!unwritten_.empty()) {
-    SLIP_RETURN_IF_ERROR(Write(unwritten_.front()));
-    unwritten_.erase(unwritten_.begin());
-  }
+  if (unwritten_.empty()) return absl::OkStatus();
+
+  SLIP_RETURN_IF_ERROR(Write(unwritten_));
+  unwritten_.clear();
   return absl::OkStatus();
 }
 
-absl::Status TransactionIndex::Write(const AbortedTransactionEntry& entry) {
+absl::Status TransactionIndex::Write(std::span<const AbortedTransactionEntry> entries) {
   SLIP_ASSIGN_OR_RETURN(const Tail tail, LoadTail());
-  if (entry.last_offset <= tail.last_offset)
+  if (entries.front().last_offset <= tail.last_offset)
     return absl::InvalidArgumentError(absl::StrCat(name_.path().native(), ": the marker at offset ",
-                                                   entry.last_offset.value, " does not come after the last one's, ",
-                                                   tail.last_offset.value));
+                                                   entries.front().last_offset.value,
+                                                   " does not come after the last one's, ", tail.last_offset.value));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_->Open(name_.path(), OpenMode::kCreate));
-  // After the last whole entry, so that an incomplete one is overwritten.
+
   std::vector<std::byte> encoded;
-  Encode(entry, encoded);
-  SLIP_RETURN_IF_ERROR(file->WriteAt(encoded, FilePosition{tail.count * kTransactionIndexEntryBytes}));
-  tail_ = Tail{tail.count + 1, entry.last_offset};
+  for (const AbortedTransactionEntry& entry : entries) Encode(entry, encoded);
+  // After the last whole entry, so that an incomplete one is overwritten.
+  const FilePosition end{tail.count * kTransactionIndexEntryBytes};
+  if (absl::Status written = file->WriteAt(encoded, end); !written.ok()) {
+    // Otherwise some whole entries could be both in the file and in memory.
+    if (entries.size() > 1) file->Truncate(end.value).IgnoreError();
+    return written;
+  }
+  tail_ = Tail{tail.count + entries.size(), entries.back().last_offset};
   return absl::OkStatus();
 }
 

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "log/bytes.h"
@@ -44,6 +45,8 @@ class TransactionIndex {
   // entry stays in memory and the next Flush writes it: the marker itself is in the log already. kInvalidArgument:
   // last_offset is not above that of the last entry.
   absl::Status Append(const AbortedTransactionEntry& entry);
+  // Keeps the entry in memory until the next Flush.
+  void AppendLater(const AbortedTransactionEntry& entry) { unwritten_.push_back(entry); }
   absl::Status Flush();  // makes the file hold all entries; does not fsync it
   absl::StatusOr<std::vector<AbortedTransactionEntry>> Entries();
   // Removes entries whose marker is at or above `offset`; removes the file if none is left.
@@ -65,7 +68,7 @@ class TransactionIndex {
   };
   absl::StatusOr<std::vector<AbortedTransactionEntry>> EntriesInFile();
   absl::StatusOr<Tail> LoadTail();
-  absl::Status Write(const AbortedTransactionEntry& entry);
+  absl::Status Write(std::span<const AbortedTransactionEntry> entries);
   absl::Status Replace();
 
   FileIo* io_;

@@ -3,13 +3,11 @@
 #include <absl/strings/str_cat.h>
 #include <sys/socket.h>
 
-#include <boost/asio/read.hpp>
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstring>
 
-#include "log/check.h"
 #include "log/status.h"
 #include "session/client_address.h"
 
@@ -111,7 +109,7 @@ void ServerConnection::Close() {
 
 void ServerConnection::Watch(std::function<void()> left) {
   left_ = std::move(left);
-  LookForTheEnd();
+  if (ahead_bytes_ == 0) LookForTheEnd();  // else the next request must be handled first
 }
 
 void ServerConnection::Unwatch() { left_ = nullptr; }
@@ -122,7 +120,7 @@ void ServerConnection::LookForTheEnd() {
     const std::shared_ptr<ServerConnection> self = weak.lock();
     if (self == nullptr) return;
     self->looking_ = false;
-    if (error || self->closed_ || !self->left_) return;
+    if (error || self->closed_ || !self->left_ || self->ahead_bytes_ > 0) return;
     std::byte next;
     if (self->tls_ != nullptr) {
       const TlsStream::Peek ahead = self->tls_->LookAhead();
@@ -156,18 +154,26 @@ asio::awaitable<absl::Status> ServerConnection::StartTls() {
 
 asio::awaitable<absl::StatusOr<bool>> ServerConnection::ReadRequest() {
   std::array<std::byte, 4> prefix;
-  TlsStream::IoResult first;
-  is_waiting_ = true;
-  if (tls_ == nullptr) {
-    first = co_await asio::async_read(socket_, asio::buffer(prefix), kAwait);
-  } else {
-    first = co_await tls_->Read(prefix);
+  if (ahead_bytes_ >= prefix.size()) co_await LetOthersRun();
+  while (ahead_bytes_ < prefix.size()) {
+    const std::span<std::byte> free = std::span(ahead_).subspan(ahead_bytes_);
+    TlsStream::IoResult first;
+    is_waiting_ = true;
+    if (tls_ == nullptr) {
+      first = co_await socket_.async_read_some(asio::buffer(free.data(), free.size()), kAwait);
+    } else {
+      first = co_await tls_->Read(free.first(prefix.size()));  // TLS has a buffer of its own
+    }
+    is_waiting_ = false;
+
+    const auto& [error, read] = first;
+    ahead_bytes_ += read;
+    if (error == asio::error::eof && ahead_bytes_ == 0) co_return false;
+    if (error == asio::error::connection_reset) co_return false;
+    if (error) co_return Lost("reading a request", error.message());
   }
-  is_waiting_ = false;
-  const auto& [prefix_error, prefix_read] = first;
-  if (prefix_error == asio::error::eof && prefix_read == 0) co_return false;
-  if (prefix_error == asio::error::connection_reset) co_return false;
-  if (prefix_error) co_return Lost("reading a request", prefix_error.message());
+  TakeAhead(prefix);
+
   const auto claimed = ReadBigEndian<int32_t>(prefix, 0);
   const int32_t allowed = has_logged_in_ ? config_.request_bytes_max : config_.login_bytes_max;
   if (claimed < kRequestBytesMin || claimed > allowed)
@@ -175,11 +181,14 @@ asio::awaitable<absl::StatusOr<bool>> ServerConnection::ReadRequest() {
                                                " allowed", has_logged_in_ ? "" : " before the login"));
   request_bytes_ = static_cast<size_t>(claimed);
   for (size_t have = 0; have < request_bytes_;) {
-    const size_t target = std::min(request_bytes_, std::max(kReadAhead, 2 * have));
+    const size_t target =
+        std::min(request_bytes_, std::max({kReadAhead, 2 * have, tls_ == nullptr ? buffer_.size() : 0}));
     if (buffer_.size() < target) buffer_.resize(target);
     const std::span<std::byte> free = std::span(buffer_).subspan(have, target - have);
     TlsStream::IoResult result;
-    if (tls_ == nullptr) {
+    if (ahead_bytes_ > 0) {
+      std::get<size_t>(result) = TakeAhead(free);
+    } else if (tls_ == nullptr) {
       result = co_await socket_.async_read_some(asio::buffer(free.data(), free.size()), kAwait);
     } else {
       // Records hold no password of a client, and wiping them costs 6 % of the CPU time.
@@ -193,6 +202,16 @@ asio::awaitable<absl::StatusOr<bool>> ServerConnection::ReadRequest() {
     last_progress_ = std::chrono::steady_clock::now();
   }
   co_return true;
+}
+
+size_t ServerConnection::TakeAhead(std::span<std::byte> into) {
+  const size_t bytes = std::min(into.size(), ahead_bytes_);
+  std::memcpy(into.data(), ahead_.data(), bytes);
+
+  ahead_bytes_ -= bytes;
+  std::memmove(ahead_.data(), ahead_.data() + bytes, ahead_bytes_);
+  std::memset(ahead_.data() + ahead_bytes_, 0, bytes);  // may have held a password
+  return bytes;
 }
 
 asio::awaitable<absl::Status> ServerConnection::HandleRequest() {
@@ -223,27 +242,7 @@ asio::awaitable<absl::Status> ServerConnection::HandleRequest() {
 }
 
 asio::awaitable<absl::Status> ServerConnection::Send(const ServerResponse& response) {
-  const ByteSpan bytes = response.frame.bytes;
-  size_t at = 0;
-  size_t next_region = 0;
-  for (const Splice& splice : response.frame.splices) {
-    const absl::Status head = co_await SendBytes(bytes.subspan(at, splice.offset - at), true);
-    if (!head.ok()) co_return head;
-    at = splice.offset;
-    const bool more_follows = at < bytes.size() || &splice != &response.frame.splices.back();
-    if (!splice.bytes.empty()) {
-      const absl::Status copied = co_await SendBytes(splice.bytes, more_follows);
-      if (!copied.ok()) co_return copied;
-      continue;
-    }
-    SLIP_CHECK_LT(next_region, response.regions.size());
-    const FileRegion& region = response.regions[next_region++];
-    SLIP_CHECK_EQ(region.bytes, splice.length);
-    const absl::Status spliced = co_await SendRegion(region, more_follows);
-    if (!spliced.ok()) co_return spliced;
-  }
-  SLIP_CHECK_EQ(next_region, response.regions.size());
-  co_return co_await SendBytes(bytes.subspan(at), false);
+  return response.frame.splices.empty() ? SendBytes(response.frame.bytes, false) : SendSpliced(response);
 }
 
 absl::Status ServerConnection::LostWhileSending(const boost::system::error_code& error) {
@@ -311,10 +310,11 @@ void ServerConnection::CheckIdle() {
 
 // Keeps the memory of this request for the next one, unless that is more than `bytes_max`.
 void ServerConnection::KeepMemory(size_t bytes_max) {
-  const size_t bytes = buffer_.capacity() + response_.frame.bytes.capacity();
+  const size_t bytes = buffer_.capacity() + response_.frame.bytes.capacity() + gathered_.capacity();
   const bool may_keep = bytes <= bytes_max;
   if (place_->Keep(may_keep ? bytes : 0) && may_keep) return;
   buffer_ = std::vector<std::byte>();  // `= {}` would keep the memory
+  gathered_ = std::vector<std::byte>();
   response_.frame = EncodedFrame();
 }
 

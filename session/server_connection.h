@@ -7,6 +7,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <string>
@@ -37,13 +38,18 @@ class ServerConnection final : private WaitingClient, public std::enable_shared_
  private:
   // Returns false if the client left between two requests.
   asio::awaitable<absl::StatusOr<bool>> ReadRequest();
+  // Moves what was read ahead into `into`, as far as it fits. Returns the bytes moved.
+  size_t TakeAhead(std::span<std::byte> into);
   asio::awaitable<absl::Status> StartTls();
   asio::awaitable<absl::Status> HandleRequest();
   asio::awaitable<absl::Status> Send(const ServerResponse& response);
   asio::awaitable<absl::Status> SendBytes(ByteSpan bytes, bool more_follows);
   // Returns kCancelled if the client has closed the connection.
   static absl::Status LostWhileSending(const boost::system::error_code& error);
-  // Sends records from their file, or from memory: server_connection_regions.cc.
+  // Responses with records, from their files or from memory: server_connection_regions.cc.
+  asio::awaitable<absl::Status> SendSpliced(const ServerResponse& response);
+  // Adds a small piece to gathered_. Returns false if it is large, or would need the disk.
+  bool Gather(const FileRegion& piece);
   asio::awaitable<absl::Status> SendRegion(const FileRegion& region, bool more_follows);
   asio::awaitable<absl::Status> SendCopied(const FileRegion& region, bool more_follows);
   asio::awaitable<absl::Status> WaitWritable();
@@ -65,7 +71,11 @@ class ServerConnection final : private WaitingClient, public std::enable_shared_
   std::unique_ptr<ConnectionTable::Place> place_;
   std::vector<std::byte> buffer_;  // holds the request; its memory is reused
   size_t request_bytes_ = 0;       // length of the request in buffer_
+  // The first read of a request, which mostly gets all of a small one. It may hold the start of the next ones.
+  std::array<std::byte, 2048> ahead_;
+  size_t ahead_bytes_ = 0;
   ServerResponse response_;
+  std::vector<std::byte> gathered_;  // small pieces of the response, which leave in one send
   asio::steady_timer idle_timer_, refusal_timer_;
   const std::chrono::steady_clock::time_point begin_;
   std::chrono::steady_clock::time_point last_progress_;

@@ -1,10 +1,13 @@
-// ServerConnection: sending records from their files.
+// ServerConnection: sending responses with records. Small pieces are copied together and leave in one send. Large
+// ones go from their files with sendfile.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <utility>
 
+#include "log/check.h"
 #include "log/io/disk_threads.h"
 #include "log/status.h"
 #include "session/own_sockets.h"
@@ -16,6 +19,42 @@ namespace {
 // The most that one call sends. Other connections get their turn between two calls.
 constexpr size_t kSendFileBytes = 1 << 20;
 constexpr size_t kCopyBytes = 128 << 10;
+// Up to this size a copy costs less than the system calls and the TCP segment of a piece that is sent alone.
+constexpr size_t kGatheredPieceBytesMax = 32 << 10;
+
+// The pieces of a response in their order: parts of its frame, and the records between them.
+class ResponsePieces {
+ public:
+  explicit ResponsePieces(const ServerResponse& response) : response_(response) {}
+
+  bool has_more() const { return at_ < response_.frame.bytes.size() || splice_ < response_.frame.splices.size(); }
+  size_t regions_taken() const { return region_; }
+
+  // The piece is valid until the next call. REQUIRES: has_more().
+  const FileRegion& Next() {
+    const EncodedFrame& frame = response_.frame;
+    const size_t end = splice_ < frame.splices.size() ? frame.splices[splice_].offset : frame.bytes.size();
+    if (const size_t begin = std::exchange(at_, end); begin < end)
+      return InMemory(ByteSpan(frame.bytes).subspan(begin, end - begin));
+
+    const Splice& splice = frame.splices[splice_++];
+    if (!splice.bytes.empty()) return InMemory(splice.bytes);
+    SLIP_CHECK_LT(region_, response_.regions.size());
+    SLIP_CHECK_EQ(response_.regions[region_].bytes, splice.length);
+    return response_.regions[region_++];
+  }
+
+ private:
+  const FileRegion& InMemory(ByteSpan bytes) {
+    in_memory_.bytes = bytes.size();
+    in_memory_.in_memory = bytes;
+    return in_memory_;
+  }
+
+  const ServerResponse& response_;
+  size_t at_ = 0, splice_ = 0, region_ = 0;
+  FileRegion in_memory_;
+};
 
 // Reads a part of a file into the page cache on another thread: here a read from the disk would hold up all clients.
 asio::awaitable<absl::Status> Cache(File& file, FilePosition at, uint64_t bytes) {
@@ -23,6 +62,36 @@ asio::awaitable<absl::Status> Cache(File& file, FilePosition at, uint64_t bytes)
 }
 
 }  // namespace
+
+asio::awaitable<absl::Status> ServerConnection::SendSpliced(const ServerResponse& response) {
+  ResponsePieces pieces(response);
+  while (pieces.has_more()) {
+    const FileRegion& piece = pieces.Next();
+    const bool is_gathered = Gather(piece);
+    if (is_gathered && pieces.has_more() && gathered_.size() < kCopyBytes) continue;
+
+    absl::Status sent = co_await SendBytes(gathered_, pieces.has_more() || !is_gathered);
+    gathered_.clear();
+    if (sent.ok() && !is_gathered) sent = co_await SendRegion(piece, pieces.has_more());
+    if (!sent.ok()) co_return sent;
+  }
+  SLIP_CHECK_EQ(pieces.regions_taken(), response.regions.size());
+  co_return absl::OkStatus();
+}
+
+bool ServerConnection::Gather(const FileRegion& piece) {
+  if (piece.bytes > kGatheredPieceBytesMax) return false;
+  if (piece.in_memory.size() == piece.bytes) {
+    gathered_.insert(gathered_.end(), piece.in_memory.begin(), piece.in_memory.end());
+    return true;
+  }
+
+  const size_t before = gathered_.size();
+  gathered_.resize(before + piece.bytes);
+  if (piece.file->ReadCachedAt(std::span(gathered_).subspan(before), piece.position) == piece.bytes) return true;
+  gathered_.resize(before);
+  return false;
+}
 
 asio::awaitable<absl::Status> ServerConnection::SendRegion(const FileRegion& region, bool more_follows) {
   if (!region.in_memory.empty()) co_return co_await SendBytes(region.in_memory, more_follows);

@@ -37,7 +37,8 @@ GroupCoordinator::GroupCoordinator(FileIo& io, std::filesystem::path log_dir, De
       delayed_(delayed),
       notice_(std::move(notice)),
       has_partition_(std::move(has_partition)),
-      groups_before_sweep_(kGroupsBeforeSweep) {}
+      groups_before_sweep_(kGroupsBeforeSweep),
+      has_offsets_file_(io_.Exists(log_dir_ / GroupOffsets::kFile)) {}
 
 GroupCoordinator::Group* GroupCoordinator::Find(const std::string& name) {
   const auto found = groups_.find(name);

@@ -51,6 +51,9 @@ class GroupCoordinator {
   void Handle(const DescribeGroupsRequest& request, int16_t version, DescribeGroupsResponse& response);
   void Handle(const DeleteGroupsRequest& request, DeleteGroupsResponse& response);
   void Handle(const OffsetDeleteRequest& request, OffsetDeleteResponse& response);
+  // Opens the file of the offsets on another thread, unless it is open. Otherwise the first call that needs it blocks.
+  asio::awaitable<void> LoadOffsets(IoQueue& queue);
+  bool has_offsets_file() const { return has_offsets_file_; }
   // Shrinks the file of the offsets if it is time. Call it after a request that may have written there.
   asio::awaitable<void> TidyUp(IoQueue& queue);
   // offsets.retention.minutes: how long a group without members keeps its offsets, unless a commit says otherwise.
@@ -88,8 +91,9 @@ class GroupCoordinator {
   FetchedOffsetsOfGroup Fetch(const std::string& group, const std::optional<std::vector<OffsetFetchTopic>>& topics,
                               const ClientRights& rights);
   KafkaError Leave(Group& group, const std::string& member_id);
-  GroupOffsets* offsets();  // nullptr: the file cannot be read
-  void ForgetExpired();     // once a minute
+  GroupOffsets* offsets();  // nullptr: the file cannot be read, or is being opened
+  void TakeOffsets(absl::StatusOr<std::unique_ptr<GroupOffsets>> opened);
+  void ForgetExpired();  // once a minute
   bool HasMembers(const std::string& name);
   void TellOnce(const absl::Status& failure);  // of that file
   KafkaError CheckCommit(const OffsetCommitRequest& request);
@@ -111,6 +115,9 @@ class GroupCoordinator {
   GroupTimeouts timeouts_;
   Clock::TimePoint forget_expired_at_;
   absl::Status reported_;  // the last failure
+  bool has_offsets_file_;
+  AppendTurn loading_;
+  std::vector<std::string> deleted_while_loading_;  // topics
 };
 
 }  // namespace slipstream

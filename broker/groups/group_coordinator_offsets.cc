@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/groups/group_coordinator.h"
+#include "log/state/heap_log.h"
 #include "session/wire/entry_of.h"
 
 namespace slipstream {
@@ -20,17 +21,36 @@ constexpr size_t kMetadataBytesMax = 4'096;  // offset.metadata.max.bytes
 
 }  // namespace
 
+asio::awaitable<void> GroupCoordinator::LoadOffsets(IoQueue& queue) {
+  if (offsets_ != nullptr) co_return;
+  co_await loading_.Take();
+  const TurnRelease release(loading_);
+  if (offsets_ != nullptr) co_return;
+
+  absl::StatusOr<std::unique_ptr<GroupOffsets>> opened;
+  const std::function<absl::Status()> open = [&] {
+    // Otherwise the first commit would create the file, on its own thread.
+    const std::filesystem::path file = log_dir_ / GroupOffsets::kFile;
+    if (!io_.Exists(file)) HeapLog(io_, file).Replace("").IgnoreError();
+    opened = GroupOffsets::Open(io_, log_dir_, delayed_.clock());
+    return absl::OkStatus();
+  };
+  (void)co_await queue.DoBlocking(open);
+  TakeOffsets(std::move(opened));
+}
+
+void GroupCoordinator::TakeOffsets(absl::StatusOr<std::unique_ptr<GroupOffsets>> opened) {
+  if (!opened.ok()) return TellOnce(opened.status());
+
+  offsets_ = *std::move(opened);
+  has_offsets_file_ = true;
+  forget_expired_at_ = delayed_.clock().Now() + kFirstExpiryCheck;
+  for (const std::string& topic : std::exchange(deleted_while_loading_, {})) OnTopicDeleted(topic);
+}
+
 GroupOffsets* GroupCoordinator::offsets() {
-  if (offsets_ == nullptr) {
-    absl::StatusOr<std::unique_ptr<GroupOffsets>> opened = GroupOffsets::Open(io_, log_dir_, delayed_.clock());
-    if (!opened.ok()) {
-      TellOnce(opened.status());
-      return nullptr;
-    }
-    offsets_ = *std::move(opened);
-    forget_expired_at_ = delayed_.clock().Now() + kFirstExpiryCheck;
-  }
-  ForgetExpired();
+  if (offsets_ == nullptr && loading_.is_free()) TakeOffsets(GroupOffsets::Open(io_, log_dir_, delayed_.clock()));
+  if (offsets_ != nullptr) ForgetExpired();
   return offsets_.get();
 }
 
@@ -54,9 +74,9 @@ void GroupCoordinator::TellOnce(const absl::Status& failure) {
 }
 
 void GroupCoordinator::OnTopicDeleted(const std::string& topic) {
-  if (offsets_ == nullptr && !io_.Exists(log_dir_ / GroupOffsets::kFile)) return;  // no group has committed anything
+  if (!has_offsets_file_) return;  // no group has committed anything
   GroupOffsets* const committed = offsets();
-  if (committed == nullptr) return;
+  if (committed == nullptr) return deleted_while_loading_.push_back(topic);
   const absl::Status forgotten =
       committed->Forget(committed->groups(), [&](const TopicPartition& partition) { return partition.topic == topic; });
   if (!forgotten.ok()) TellOnce(forgotten);

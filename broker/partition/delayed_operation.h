@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -36,7 +37,7 @@ class DelayedOperation final : private TimingWheel::Timer {
   // `withheld`: the replication quota holds the partition's records back, so appended ones do not complete the
   // operation.
   void Watch(PartitionWatchers& partition, bool withheld = false) {
-    partition.Add(watches_.emplace_back(*this, withheld));
+    partition.Add(watches_.emplace_front(*this, withheld));
   }
   void OnChange(const PartitionChange& change) {
     if (!completion_ && is_done_(change)) Complete(Completion::kDone);
@@ -58,7 +59,7 @@ class DelayedOperation final : private TimingWheel::Timer {
   void OnDeadline() override;
 
   std::function<bool(const PartitionChange&)> is_done_;
-  std::deque<Watcher> watches_;
+  std::forward_list<Watcher> watches_;
   std::optional<Completion> completion_;
   DelayedOperations* waits_in_ = nullptr;
   asio::any_io_executor executor_;
@@ -143,7 +144,8 @@ asio::awaitable<void> WaitForHighWatermark(std::vector<PendingWrite>& writes, st
     size_t& unsettled_;
     DelayedOperation& operation_;
   };
-  std::deque<Wait> waits;  // they stay where they are
+  std::vector<Wait> waits;
+  waits.reserve(writes.size());  // they stay where they are
   for (PendingWrite& write : writes) {
     Wait& wait = waits.emplace_back(write, unsettled, replication);
     if (write.partition->leaving || write.IsReplicated()) {

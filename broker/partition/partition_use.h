@@ -4,6 +4,8 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include <memory>
+
 #include "log/asio.h"
 
 namespace slipstream {
@@ -31,5 +33,15 @@ class PartitionUse {
  private:
   PartitionUsers& users_;
 };
+
+// A use that can be moved and reset, and allocates nothing.
+struct LeavePartition {
+  void operator()(PartitionUsers* users) const { users->Leave(); }
+};
+using MovableUse = std::unique_ptr<PartitionUsers, LeavePartition>;
+inline MovableUse UsePartition(PartitionUsers& users) {
+  users.Enter();
+  return MovableUse(&users);
+}
 
 }  // namespace slipstream

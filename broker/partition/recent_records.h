@@ -1,6 +1,6 @@
-// Records that a partition's leader has just appended and still has in memory. Followers get them from there, so that
-// large appends can go past the page cache. Followers that are further behind read the segment files. Used on the log's
-// thread.
+// Large appends of a link, which stay in the memory of the source's response until the followers have them. So they can
+// go past the page cache. Followers that are further behind read the segment files, and small appends are in
+// RecentBatches. Used on the log's thread.
 #pragma once
 
 #include <cstdint>

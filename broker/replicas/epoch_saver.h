@@ -20,13 +20,12 @@ class EpochSaver {
   explicit EpochSaver(LogManager& logs) : logs_(logs) {}
 
   // Saves what LeaderEpochCache::NoteToBeSaved has noted in the logs. Returns a status for each, in their order.
-  // Syncs on a thread of its own: that may take seconds, as a sync of a file system waits for other data too.
-  // REQUIRES: nothing is appended to the logs until then.
+  // Works on a thread of its own: that may take seconds, as a sync of a file system waits for other data too.
+  // REQUIRES: the caller has the files_turn of the logs, and nothing is appended to them.
   asio::awaitable<std::vector<absl::Status>> Save(std::vector<PartitionLog*> logs);
 
  private:
   asio::awaitable<absl::Status> SaveIn(std::filesystem::path log_dir, std::vector<LeaderEpochCache*> caches);
-  asio::awaitable<absl::Status> Sync(File& log_dir);
 
   LogManager& logs_;
   std::optional<asio::thread_pool> thread_;  // started when it is needed

@@ -28,8 +28,8 @@ struct DeletedRecords {
 };
 
 // Deletes the records on this broker. Returns where they ended; nullopt: refused, `answer` has the error.
-asio::awaitable<std::optional<Offset>> DeleteHere(const TopicCatalog& catalog, HostedPartition& partition,
-                                                  Offset offset, DeleteRecordsPartitionResult& answer) {
+asio::awaitable<std::optional<Offset>> DeleteHere(TopicCatalog& catalog, HostedPartition& partition, Offset offset,
+                                                  DeleteRecordsPartitionResult& answer) {
   co_await partition.append_turn.Take();
   PartitionLog& log = partition.log;
   const Offset end = offset == Offset{-1} ? log.high_watermark() : offset;
@@ -39,8 +39,10 @@ asio::awaitable<std::optional<Offset>> DeleteHere(const TopicCatalog& catalog, H
     answer.error_code = KafkaError::kPolicyViolation;  // only compaction may take records away
   } else if (end < Offset{0} || end > log.high_watermark()) {
     answer.error_code = KafkaError::kOffsetOutOfRange;
-  } else if (!log.MaybeIncrementLogStartOffset(end).ok()) {
-    answer.error_code = KafkaError::kKafkaStorageError;
+  } else {
+    const auto raise_start = [&] { return log.MaybeIncrementLogStartOffset(end); };
+    const absl::Status raised = co_await log.WithFiles(catalog.queue(), raise_start);
+    if (!raised.ok()) answer.error_code = KafkaError::kKafkaStorageError;
   }
   partition.append_turn.Release();
   partition.OnLogStart();

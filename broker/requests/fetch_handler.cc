@@ -36,10 +36,6 @@ bool HasAll(const HostedPartition& partition, Offset fetch_offset, const Partiti
   return fetch_offset >= (read_committed ? data.last_stable_offset : data.high_watermark);
 }
 
-FileRegion ToRegion(LogSlice slice) {
-  return {.file = std::move(slice.file), .position = slice.position, .bytes = slice.bytes};
-}
-
 // Replicas delete their records too once they know, and a DeleteRecords request may wait for that.
 bool LogStartMoved(const SessionPartition& wanted, const PartitionData& data) {
   return wanted.told_log_start_offset >= Offset{0} && data.log_start_offset > wanted.told_log_start_offset;
@@ -68,21 +64,33 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
   bool has_noted = limits.replica < BrokerId{0};
   while (context.error() == KafkaError::kNone && !context.Superseded()) {
     FollowedReads followed;
-    if (limits.may_read_followed) followed = co_await ReadFollowed(context, limits);
+    if (limits.may_read_followed && followed_() != nullptr) followed = co_await ReadFollowed(context, limits);
     if (context.Superseded()) break;
     // This broker may learn of the follower's registration only while the fetch waits.
     limits.notes_offsets =
         !has_noted && (!is_current_ || is_current_(limits.replica, request.replica_state.replica_epoch));
     has_noted |= limits.notes_offsets;
     Read(context, limits, std::move(followed), pass);
+    if (!pass.cold.empty()) {
+      // After one search the response is full, and the next fetch begins with the others.
+      if (pass.bytes > 0 && (!pass.must_search || !pass.found.empty())) break;
+      co_await SearchCold(context, limits, pass);
+      continue;
+    }
+
     const bool enough = pass.bytes >= limits.bytes_min || pass.respond_now || context.empty() || limits.is_throttled;
     if (enough || delayed_.stopped() || delayed_.clock().Now() >= deadline) break;
+
+    // The next pass reads again. Until then this one must keep no memory and no files.
+    pass.found.clear();
+    for (PartitionRead& read : pass.reads) read.records = {};
     if (co_await Park(context, pass, limits, deadline, client) == Completion::kClientLeft) co_return;
   }
   const std::vector<size_t> named = sessions_.Answer(context, pass.data, now, response);
   CountForQuota(named, pass, limits.replica);
   if (limits.replica >= BrokerId{0}) replicated_bytes_ += static_cast<uint64_t>(pass.bytes);
   regions.clear();
+  regions.reserve(named.size());
   for (const size_t i : named)
     if (pass.reads[i].records.bytes > 0) regions.push_back(std::move(pass.reads[i].records));
   if (meter == nullptr) co_return;
@@ -146,7 +154,11 @@ asio::awaitable<FetchHandler::FollowedReads> FetchHandler::ReadFollowed(FetchCon
 void FetchHandler::Read(FetchContext& context, const Limits& limits, FollowedReads followed, Pass& pass) {
   SessionPartitions& partitions = context.partitions();
   LeaderFetchSession* const session = context.session();
-  pass = {};
+  pass.data.clear();
+  pass.reads.clear();
+  pass.cold.clear();
+  pass.bytes = 0;
+  pass.respond_now = pass.must_search = false;
   pass.data.reserve(partitions.size());
   pass.reads.reserve(partitions.size());
   for (auto next = partitions.begin(); next != partitions.end();) {
@@ -154,7 +166,7 @@ void FetchHandler::Read(FetchContext& context, const Limits& limits, FollowedRea
     PartitionData& data = pass.data.emplace_back();
     const auto of_follower = followed.find(&*wanted);
     const PartitionRead& read = pass.reads.emplace_back(
-        of_follower == followed.end() ? ReadPartition(*wanted, limits, pass.bytes, data)
+        of_follower == followed.end() ? ReadPartition(*wanted, limits, pass, data)
                                       : Take(std::move(of_follower->second), limits, pass.bytes, data));
     data.partition_index = wanted->asked.partition;
     data.records.external_bytes = read.records.bytes;
@@ -193,8 +205,8 @@ bool FetchHandler::MayRead(const Limits& limits, const SessionPartition& wanted,
   return topic.empty() || limits.rights.May(RightFor(ApiKey::kFetch), topic);
 }
 
-FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted, const Limits& limits,
-                                                        int64_t bytes_so_far, PartitionData& data) {
+FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted, const Limits& limits, Pass& pass,
+                                                        PartitionData& data) {
   HostedPartition* const partition = Resolve(wanted, data.error_code);
   if (!MayRead(limits, wanted, partition)) {
     data.error_code = KafkaError::kTopicAuthorizationFailed;
@@ -236,36 +248,22 @@ FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted
   if (limits.read_committed) data.aborted_transactions.emplace();
   if (diverges || (asked.fetch_offset >= bound && asked.fetch_offset <= log.high_watermark()))
     return {.partition = partition};
-  if (in_range && limits.is_throttled) return {.partition = partition};
-  if (in_range && throttle_.Withholds(log.partition(), ReaderOf(*partition, limits.replica), delayed_.clock().Now()))
-    return {.partition = partition, .withheld = true};
-  const int64_t room =
-      std::max<int64_t>(0, std::min<int64_t>(asked.partition_max_bytes, limits.bytes_max - bytes_so_far));
-  // The response is full. Looking up the offset would only cost time, and a request may name many partitions (BAD-02).
-  if (bytes_so_far > 0 && room == 0 && in_range) return {.partition = partition};
-  if (is_follower && in_range) {
-    RecentRecords::Slice recent = partition->recent.Find(asked.fetch_offset, static_cast<uint64_t>(room));
-    const uint64_t bytes = recent.batches.size();
-    if (bytes > static_cast<uint64_t>(room) && bytes_so_far > 0) return {.partition = partition};
-    if (bytes > 0)
-      return {.partition = partition,
-              .records = {.bytes = bytes, .in_memory = recent.batches, .memory = std::move(recent.memory)}};
+  if (!in_range) {
+    SetReadError(KafkaError::kOffsetOutOfRange, data);
+    return {};
   }
-  // Only the first records of a response may exceed the limit, so that one large batch cannot stop a reader.
-  LogSlice read = ReadRecords(log,
-                              {.offset = asked.fetch_offset,
-                               .bound = bound,
-                               .bytes_max = static_cast<uint64_t>(room),
-                               .first_may_exceed = bytes_so_far == 0,
-                               .empty = limits.replica >= BrokerId{0} ? EmptyBatches::kRead : EmptyBatches::kSkip},
-                              data);
-  if (data.error_code != KafkaError::kNone) return {};
-  return {.partition = partition,
-          .records = ToRegion(std::move(read)),
-          .has_more = log.HasMoreInLaterSegment(asked.fetch_offset, bound)};
+
+  const bool is_withheld =
+      !throttle_.replicas().empty() &&
+      throttle_.Withholds(log.partition(), ReaderOf(*partition, limits.replica), delayed_.clock().Now());
+  if (limits.is_throttled || is_withheld) return {.partition = partition, .withheld = is_withheld};
+  return FindRecords(*partition, wanted, limits, pass, data);
 }
 
 HostedPartition* FetchHandler::Resolve(SessionPartition& wanted, KafkaError& error) {
+  if (HostedPartition* const watched = SessionWatch::PartitionOf(wanted); watched != nullptr && !watched->leaving)
+    return watched;
+
   const bool by_id = !wanted.topic_id.IsZero();
   HostedTopic* const topic = by_id ? catalog_.Find(wanted.topic_id) : catalog_.Find(wanted.topic);
   HostedPartition* const partition = topic == nullptr ? nullptr : topic->Find(wanted.asked.partition);

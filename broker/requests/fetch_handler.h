@@ -1,4 +1,4 @@
-// Responds to fetches of consumers and followers with regions of segment files or of memory, without copying records
+// Responds to fetches of consumers and followers with regions of segment files or of memory
 // (LD-01..LD-10, LOG-145..LOG-153). Without a cluster, any broker may fetch as a follower.
 #pragma once
 
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <optional>
 #include <vector>
 
 #include "broker/partition/delayed_operation.h"
@@ -74,6 +75,22 @@ class FetchHandler {
     bool has_more = false;  // in a later segment: however long the fetch waits, `records` do not grow
   };
   using FollowedReads = absl::flat_hash_map<const SessionPartition*, FollowedRead>;
+  // A partition whose records cannot be found without waiting for the disk.
+  struct ColdPartition {
+    SessionPartition* wanted = nullptr;
+    int64_t bytes_before = 0;  // of the other partitions before it in the response
+  };
+  // What a search in the files of a partition has found. Valid while topic id, leader epoch and truncations are
+  // unchanged.
+  struct FoundRecords {
+    std::optional<Uuid> topic_id;
+    LeaderEpoch leader_epoch;
+    uint64_t truncations = 0;
+    Offset bound;
+    LogSlice slice;
+    KafkaError error = KafkaError::kNone;
+    std::vector<AbortedTransaction> aborted;
+  };
   // The result of reading all partitions of a fetch once.
   struct Pass {
     std::vector<PartitionData> data;   // for each of the context's partitions, in order
@@ -82,6 +99,9 @@ class FetchHandler {
     // A partition has an error, a diverging epoch, another broker to read from or, for a follower, a new log start
     // offset.
     bool respond_now = false;
+    std::vector<ColdPartition> cold;
+    bool must_search = false;                                          // even if other partitions have records
+    absl::flat_hash_map<const SessionPartition*, FoundRecords> found;  // for those that earlier passes found cold
   };
 
   // Limits a consumer's fetch by its quota. Followers have none.
@@ -92,14 +112,26 @@ class FetchHandler {
   void Read(FetchContext& context, const Limits& limits, FollowedReads followed, Pass& pass);
   // Returns whether the client may read the partition; `partition`: nullptr if it is not here.
   static bool MayRead(const Limits& limits, const SessionPartition& wanted, const HostedPartition* partition);
-  PartitionRead ReadPartition(SessionPartition& wanted, const Limits& limits, int64_t bytes_so_far,
-                              PartitionData& data);
+  PartitionRead ReadPartition(SessionPartition& wanted, const Limits& limits, Pass& pass, PartitionData& data);
   // Takes over what ReadFollowed has found, if the response has room for it.
   static PartitionRead Take(FollowedRead read, const Limits& limits, int64_t bytes_so_far, PartitionData& data);
   HostedPartition* Resolve(SessionPartition& wanted, KafkaError& error);
   // Waits until another Read may find enough.
   asio::awaitable<Completion> Park(FetchContext& context, const Pass& pass, const Limits& limits,
                                    Clock::TimePoint deadline, WaitingClient& client);
+
+  // Where the records of a led partition lie: fetch_handler_records.cc.
+  static RecordsToRead WhatToRead(const HostedPartition& partition, const FetchPartition& asked, const Limits& limits,
+                                  int64_t bytes_so_far);
+  // Never waits: adds the partition to `pass.cold` instead.
+  static PartitionRead FindRecords(HostedPartition& partition, SessionPartition& wanted, const Limits& limits,
+                                   Pass& pass, PartitionData& data);
+  static FoundRecords SearchFiles(const HostedPartition& partition, RecordsToRead records, bool read_committed);
+  static PartitionRead TakeFound(HostedPartition& partition, FoundRecords found, const RecordsToRead& records,
+                                 PartitionData& data);
+  // Fills `pass.found` with as many of `pass.cold` as the response has room for.
+  asio::awaitable<void> SearchCold(const FetchContext& context, const Limits& limits, Pass& pass);
+  static FileRegion ToRegion(LogSlice slice);
 
   // Counts the records of the response for the replication quota. `named`: the partitions in it.
   void CountForQuota(const std::vector<size_t>& named, const Pass& pass, BrokerId replica);

@@ -6,6 +6,7 @@
 #include <limits>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "fetcher/log_responses.h"
 
@@ -74,13 +75,11 @@ void FillOffset(PartitionLog& log, const ListOffsetsRequest& request, Timestamp 
   }
 }
 
-// Returns true if the response says where the log ends for clients, and a new leader does not know that yet: its high
-// watermark may be lower than the one that they have seen before (KIP-207). `answer`: filled.
-bool MustWaitForTheEnd(const HostedPartition& partition, const ListOffsetsRequest& request, Timestamp asked,
-                       const ListOffsetsPartitionResponse& answer) {
+// Returns true if the response says where the log ends for clients. `answer`: filled.
+bool NamesTheEnd(const ListOffsetsRequest& request, Timestamp asked, const ListOffsetsPartitionResponse& answer) {
   const bool none_so_late = (asked >= Timestamp{0} || asked == kMaxTimestamp) && answer.offset < Offset{0};
   return (asked == kLatestTimestamp || none_so_late) && answer.error_code == KafkaError::kNone &&
-         request.replica_id == BrokerId{-1} && partition.log.high_watermark() < partition.replicas.epoch_start();
+         request.replica_id == BrokerId{-1};
 }
 
 // The partition to ask; nullptr: `error` says why not.
@@ -93,32 +92,79 @@ HostedPartition* Resolve(TopicCatalog& catalog, const std::string& topic_name, i
   return error == KafkaError::kNone ? partition : nullptr;
 }
 
-}  // namespace
+// One partition of a request, and its part of the response.
+struct OffsetLookup {
+  const std::string& topic;
+  const ListOffsetsPartition& asked;
+  ListOffsetsPartitionResponse& answer;
 
-void HandleListOffsets(const ListOffsetsRequest& request, int16_t version, TopicCatalog& catalog,
-                       ListOffsetsResponse& response) {
+  HostedPartition* FindIn(TopicCatalog& catalog) const {
+    return Resolve(catalog, topic, asked.partition_index, asked.current_leader_epoch, answer.error_code);
+  }
+  bool NeedsFiles() const { return asked.timestamp >= Timestamp{0} || asked.timestamp == kMaxTimestamp; }
+
+  void Respond(const HostedPartition& partition, const ListOffsetsRequest& request, int16_t version) const {
+    // A new leader's high watermark may be lower than one that clients have seen (KIP-207). It may rise during a
+    // search.
+    const bool knows_the_end = partition.log.high_watermark() >= partition.replicas.epoch_start();
+    answer = {};
+    FillOffset(partition.log, request, asked.timestamp, version, answer);
+    if (!knows_the_end && NamesTheEnd(request, asked.timestamp, answer)) {
+      answer = {};
+      answer.error_code = version < 5 ? KafkaError::kLeaderNotAvailable : KafkaError::kOffsetNotAvailable;
+    }
+    answer.partition_index = asked.partition_index;
+  }
+};
+
+// Gives each partition of the request its place in the response, and returns those that have no error yet.
+std::vector<OffsetLookup> LookupsOf(const ListOffsetsRequest& request, ListOffsetsResponse& response) {
+  std::vector<OffsetLookup> lookups;
   absl::flat_hash_set<std::pair<absl::string_view, int32_t>> seen;
+  response.topics.reserve(request.topics.size());  // answers stay where they are
   for (const ListOffsetsTopic& topic : request.topics) {
     ListOffsetsTopicResponse& answers = response.topics.emplace_back();
     answers.name = topic.name;
+    answers.partitions.reserve(topic.partitions.size());
     for (const ListOffsetsPartition& asked : topic.partitions) {
       ListOffsetsPartitionResponse& answer = answers.partitions.emplace_back();
       answer.partition_index = asked.partition_index;
       // Each look-up may read files, and a megabyte names a partition ten thousands of times.
-      if (!seen.emplace(topic.name, asked.partition_index).second) {
+      if (seen.emplace(topic.name, asked.partition_index).second) {
+        lookups.push_back({topic.name, asked, answer});
+      } else {
         answer.error_code = KafkaError::kInvalidRequest;
-        continue;
       }
-      HostedPartition* const partition =
-          Resolve(catalog, topic.name, asked.partition_index, asked.current_leader_epoch, answer.error_code);
-      if (partition == nullptr) continue;
-      FillOffset(partition->log, request, asked.timestamp, version, answer);
-      if (!MustWaitForTheEnd(*partition, request, asked.timestamp, answer)) continue;
-      answer = {};
-      answer.partition_index = asked.partition_index;
-      answer.error_code = version < 5 ? KafkaError::kLeaderNotAvailable : KafkaError::kOffsetNotAvailable;
     }
   }
+  return lookups;
+}
+
+}  // namespace
+
+asio::awaitable<void> ServeListOffsets(const ListOffsetsRequest& request, int16_t version, TopicCatalog& catalog,
+                                       ListOffsetsResponse& response) {
+  const std::vector<OffsetLookup> lookups = LookupsOf(request, response);
+  for (const OffsetLookup& lookup : lookups) {
+    HostedPartition* const partition = lookup.FindIn(catalog);
+    if (partition == nullptr) continue;
+
+    const auto respond = [&] { lookup.Respond(*partition, request, version); };
+    if (!lookup.NeedsFiles()) {
+      respond();
+    } else if (partition->leaving) {  // a search would hold up the new leader
+      lookup.answer.error_code = KafkaError::kNotLeaderOrFollower;
+    } else {
+      const PartitionUse use(partition->users);
+      co_await partition->log.ReadFiles(catalog.queue(), respond);
+    }
+  }
+}
+
+void HandleListOffsets(const ListOffsetsRequest& request, int16_t version, TopicCatalog& catalog,
+                       ListOffsetsResponse& response) {
+  for (const OffsetLookup& lookup : LookupsOf(request, response))
+    if (const HostedPartition* const partition = lookup.FindIn(catalog)) lookup.Respond(*partition, request, version);
 }
 
 void HandleOffsetForLeaderEpoch(const OffsetForLeaderEpochRequest& request, TopicCatalog& catalog,

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/partition/producer_sequence.h"
 #include "broker/requests/api_error.h"
+#include "broker/requests/produce_appends.h"
 #include "broker/requests/recompression.h"
 #include "log/check.h"
 #include "log/clock.h"
@@ -25,6 +25,14 @@ std::span<std::byte> Mutable(std::span<std::byte> body, ByteSpan part) {
 bool MayWrite(const ClientRights& rights, const HostedTopic* topic, const TopicProduceData& data) {
   const std::string& name = topic == nullptr ? data.name : topic->name;
   return name.empty() || rights.May(RightFor(ApiKey::kProduce), name);
+}
+
+// A request with many batches lets others run about every 0.3 ms. Work is counted in bytes to check and write.
+constexpr size_t kWorkPerTurn = 256 << 10;
+size_t WorkFor(ByteSpan batch) {
+  constexpr size_t kOfAnyBatch = 4 << 10, kUnpackingFactor = 16;
+  const bool is_compressed = batch.size() >= kBatchHeaderBytes && RecordBatchView(batch).compression_code() != 0;
+  return kOfAnyBatch + batch.size() * (is_compressed ? kUnpackingFactor : 1);
 }
 
 // Clients up to version 11 have partitions added to their transactions themselves.
@@ -53,22 +61,6 @@ ProduceVerdict ForProducer(KafkaError error, int16_t version) {
       return {KafkaError::kInvalidTxnState, "the partition is not part of the transaction"};
     default: return {error, ""};
   }
-}
-
-// Returns kNone if the batch can be appended as far as transactions are concerned.
-KafkaError CheckTransaction(const HostedPartition& partition, const RecordBatchView& batch,
-                            std::optional<uint64_t> ticket, bool is_added_by_leader) {
-  if (batch.producer_id() < 0) return KafkaError::kNone;
-  const ProducerState* const known = partition.log.producers().Find(batch.producer_id());
-  if (IsInTransaction(known, batch.producer_epoch()))
-    return batch.is_transactional() ? KafkaError::kNone : KafkaError::kInvalidTxnState;
-  if (!batch.is_transactional()) return KafkaError::kNone;
-  // This batch has overtaken one that the client will send again. CheckSequence sees that only of a known producer.
-  if (is_added_by_leader && known == nullptr && batch.base_sequence() != 0)
-    return KafkaError::kOutOfOrderSequenceNumber;
-  // Without a ticket the transaction was open when the request came, and has ended since: the coordinator must say what
-  // that means for these records.
-  return ticket ? partition.beginning.MayBegin(batch, *ticket) : KafkaError::kNotEnoughReplicas;
 }
 
 // Retention and searches by time go by the header, and some producers leave its largest timestamp unset (LOG-78).
@@ -171,9 +163,9 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
   if (request.transactional_id && whole.error == KafkaError::kNone)
     beginnings = co_await BeginTransaction(request, version, rights, *demands.coordinators);
   size_t place = 0;  // in `beginnings`
-  size_t named_records = 0;
-  std::vector<Unflushed> unflushed;
-  std::vector<Unreplicated> unreplicated;
+  size_t named_records = 0, work = 0;
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  Appends appends(*this, request, demands, executor);
   response.responses.reserve(request.topic_data.size());  // answers stay where they are
   for (const TopicProduceData& data : request.topic_data) {
     TopicProduceResponse& answers = response.responses.emplace_back();
@@ -187,8 +179,14 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
         SetError(answer, whole.error, whole.message);
         continue;
       }
+      if (work >= kWorkPerTurn) {
+        work = 0;
+        co_await LetOthersRun();
+      }
+      work += WorkFor(produced.records.bytes);
+
       const Beginning beginning = beginnings.empty() ? Beginning{} : beginnings[place++];
-      const HostedTopic* topic = FindTopic(data);  // each time: a topic may be deleted during an append
+      const HostedTopic* topic = FindTopic(data);  // each time: a topic may be deleted while others run
       if (!MayWrite(rights, topic, data)) {
         SetError(answer, KafkaError::kTopicAuthorizationFailed);
         continue;
@@ -230,82 +228,19 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
       const std::span<std::byte> batch = recompressed.empty() ? Mutable(body, sent) : std::span(recompressed);
       StampTime(batch, verdict.max_timestamp, topic->config, catalog_.clock(), answer);
       if (demands.on_checked) demands.on_checked();
-      auto use = std::make_unique<PartitionUse>(partition->users);
-      const std::optional<Offset> end = co_await Append(*partition, batch, beginning, demands, unflushed, answer);
-      if (request.acks == -1 && end && partition->log.high_watermark() < *end)
-        unreplicated.push_back({std::move(use), partition, *end, &answer});
+      const bool is_recompressed = !recompressed.empty();
+      appends.Add({.use = UsePartition(partition->users),
+                   .partition = partition,
+                   .answer = &answer,
+                   .batch = batch,
+                   .recompressed = std::move(recompressed),
+                   .beginning = beginning,
+                   .awaits_replicas = request.acks == -1});
+      // Such a batch may be far larger than its request, so only one is in memory at a time.
+      if (is_recompressed) co_await appends.WriteAll();
     }
   }
-  for (const Unflushed& write : unflushed) {
-    const absl::Status flushed = co_await write.flush->Wait();
-    if (flushed.ok()) continue;
-    SetError(*write.answer, KafkaError::kKafkaStorageError, flushed.message());
-    std::erase_if(unreplicated, [&](const Unreplicated& waiting) { return waiting.answer == write.answer; });
-  }
-  if (!unreplicated.empty())
-    co_await WaitForHighWatermark(unreplicated, std::chrono::milliseconds(request.timeout_ms), delayed_, client);
-}
-
-void ProduceHandler::Unreplicated::Settle() const {
-  if (!IsReplicated() && partition->leaving)
-    SetError(*answer, KafkaError::kNotLeaderOrFollower);
-  else if (!IsReplicated())
-    SetError(*answer, KafkaError::kRequestTimedOut, "too few replicas have the records yet");
-  else if (!partition->replicas.HasEnough(partition->min_isr))
-    SetError(*answer, KafkaError::kNotEnoughReplicasAfterAppend);
-}
-
-asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& partition, std::span<std::byte> batch,
-                                                              Beginning beginning, const ProduceDemands& demands,
-                                                              std::vector<Unflushed>& unflushed,
-                                                              PartitionProduceResponse& answer) {
-  const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  co_await partition.append_turn.Take();
-  const RecordBatchView view(batch);
-  const auto end = [&] { return answer.base_offset + view.last_offset_delta() + 1; };
-  const auto flush_if_due = [&] {
-    auto flush =
-        demands.flush ? flushes_.FlushNow(partition, end(), executor) : flushes_.FlushFor(partition, end(), executor);
-    if (flush != nullptr) unflushed.push_back({std::move(flush), &answer});
-  };
-  absl::StatusOr<SequenceVerdict> verdict = SequenceVerdict{};
-  if (view.producer_id() >= 0) verdict = CheckSequence(partition.log, view);
-  if (partition.leaving) {
-    const TopicPartition& name = partition.log.partition();
-    SetError(answer, catalog_.ErrorOfAbsent(name.topic, {}, name.partition));
-  } else if (const KafkaError fenced = partition.CheckEpoch(demands.leader_epoch); fenced != KafkaError::kNone) {
-    SetError(answer, fenced);
-  } else if (!verdict.ok()) {
-    SetError(answer, KafkaError::kKafkaStorageError, verdict.status().message());
-  } else if (verdict->error != KafkaError::kNone) {
-    SetError(answer, verdict->error);
-  } else if (verdict->duplicate_of) {
-    answer.base_offset = *verdict->duplicate_of;
-    answer.log_append_time_ms = view.max_timestamp();  // with which Kafka tells that it had the batch already
-    flush_if_due();                                    // the first copy may still wait for its fsync
-  } else if (const KafkaError error = CheckTransaction(partition, view, beginning.ticket, beginning.is_added_by_leader);
-             error != KafkaError::kNone) {
-    SetError(answer, error);
-    if (error == KafkaError::kNotEnoughReplicas)
-      answer.error_message = "the transaction has ended since the batch came";
-  } else {
-    const absl::StatusOr<Offset> appended =
-        co_await partition.log.AppendAsLeader(queue_, batch, partition.leader_epoch);
-    if (appended.ok()) {
-      if (beginning.ticket) partition.beginning.Leave(view.producer_id());
-      answer.base_offset = *appended;
-      flush_if_due();
-      partition.OnAppended(batch.size());
-    } else {
-      const bool above_segment_bytes = absl::IsInvalidArgument(appended.status());
-      SetError(answer, above_segment_bytes ? KafkaError::kRecordListTooLarge : KafkaError::kKafkaStorageError,
-               appended.status().message());
-    }
-  }
-  partition.append_turn.Release();
-  answer.log_start_offset = partition.log.log_start_offset();
-  if (answer.error_code != KafkaError::kNone) co_return std::nullopt;
-  co_return end();
+  co_await appends.Finish(client);
 }
 
 bool HasError(const ProduceResponse& response) {

@@ -52,11 +52,22 @@ class ProduceHandler {
     std::optional<uint64_t> ticket;   // nullopt: the partition has records of the transaction already
     bool is_added_by_leader = false;  // transaction.version 2, where sequences begin at 0 in each transaction
   };
-  // An appended batch that must be on the disk before it is acknowledged.
-  struct Unflushed {
-    std::shared_ptr<PendingFlush> flush;
+  // A checked batch on its way into the log, to the disk and to the other replicas.
+  struct BatchWrite {
+    MovableUse use;  // nullptr once nothing needs `partition` any more
+    HostedPartition* partition;
     PartitionProduceResponse* answer;
+    std::span<std::byte> batch;
+    std::vector<std::byte> recompressed;  // the memory of `batch`, unless that lies in the request
+    Beginning beginning;
+    bool awaits_replicas = false;
+    Offset end = {};  // after the batch; if the producer has sent it before, after the first copy. -1: not in the log
+    std::shared_ptr<PendingFlush> flush = nullptr;  // nullptr: it need not be on the disk yet
+
+    bool IsReplicated() const { return partition->log.high_watermark() >= end; }
+    void Settle() const;
   };
+  class Appends;  // of one request: produce_appends.h
 
   HostedTopic* FindTopic(const TopicProduceData& data) const;
   // Checks the fields that apply to all partitions of the request.
@@ -71,22 +82,6 @@ class ProduceHandler {
   // Does what takes long: finishes the check of a large batch, and fills `recompressed` if the topic has another codec.
   asio::awaitable<ProduceVerdict> FinishOnAnotherThread(RecordBatchView batch, TopicConfig topic, bool compacted,
                                                         ProduceVerdict verdict, std::vector<std::byte>& recompressed);
-  // Returns the offset after the batch; if the producer has sent it before, where the first copy ends. nullopt:
-  // refused.
-  asio::awaitable<std::optional<Offset>> Append(HostedPartition& partition, std::span<std::byte> batch,
-                                                Beginning beginning, const ProduceDemands& demands,
-                                                std::vector<Unflushed>& unflushed, PartitionProduceResponse& answer);
-
-  // An appended batch that other replicas still lack.
-  struct Unreplicated {
-    std::unique_ptr<PartitionUse> use;
-    HostedPartition* partition;
-    Offset end;
-    PartitionProduceResponse* answer;
-
-    bool IsReplicated() const { return partition->log.high_watermark() >= end; }
-    void Settle() const;
-  };
 
   TopicCatalog& catalog_;
   IoQueue& queue_;

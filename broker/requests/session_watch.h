@@ -41,6 +41,12 @@ class SessionWatch final : public SessionAttachment, public PartitionWatcher {
   static SessionWatch& Ensure(LeaderFetchSession& session, SessionPartitions::iterator place,
                               HostedPartition& partition);
 
+  // Returns the partition that the session watches at this place; nullptr: none, or it is gone.
+  static HostedPartition* PartitionOf(const SessionPartition& place) {
+    const auto* const watch = static_cast<const SessionWatch*>(place.watch.get());
+    return watch != nullptr && watch->is_linked() ? &watch->partition_ : nullptr;
+  }
+
   SessionWatch(LeaderFetchSession& session, SessionPartitions::iterator place, HostedPartition& partition)
       : session_(session), place_(place), partition_(partition) {}
   ~SessionWatch() override;  // wakes the session's waiting fetch, which then reads again

@@ -65,7 +65,7 @@ asio::awaitable<absl::StatusOr<Offset>> AppendMarker(HostedPartition& partition,
   if (!offset.ok()) co_return offset;
   partition.beginning.Leave(marker.producer_id);
   appended(*offset + 1);
-  partition.OnAppended(batch.size());
+  partition.OnBatchesAppended(batch);
   co_return *offset + 1;
 }
 

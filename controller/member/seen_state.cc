@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "log/clock.h"
+#include "log/io/disk_call.h"
 #include "log/state/container_codec.h"
 #include "log/status.h"
 
@@ -31,7 +32,7 @@ absl::Status SeenState::Note(const StateVersion& version) {
   if (version.run.IsZero() || (version.run == version_.run && version.changes <= version_.changes))
     return absl::OkStatus();
   version_ = version;
-  return versions_.Put(cluster_, kVersionName, version);
+  return CallDisk([&] { return versions_.Put(cluster_, kVersionName, version); });
 }
 
 }  // namespace slipstream

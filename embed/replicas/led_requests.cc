@@ -153,21 +153,23 @@ Replicas::Status LedRequests::ListProducers(const TopicPartition& partition,
   return OfHandler(result.error_code, partition);
 }
 
-Replicas::Status LedRequests::ListOffset(const Replicas::OffsetRequest& request, Replicas::ListedOffset& listed) const {
+asio::awaitable<Replicas::Status> LedRequests::ListOffset(const Replicas::OffsetRequest& request,
+                                                          Replicas::ListedOffset& listed) const {
   const TopicPartition partition = ToTopicPartition(request.partition);
   const LeaderEpoch epoch{request.leader_epoch};
   if (const KafkaError error = CheckThatItLeads(partition, epoch, request.topic_id); error != KafkaError::kNone)
-    return ToStatus(error, partition);
+    co_return ToStatus(error, partition);
   ListOffsetsRequest list;
   list.isolation_level = request.read_committed ? 1 : 0;
   list.topics.push_back({partition.topic, {{partition.partition, epoch, Timestamp{request.timestamp}}}});
   ListOffsetsResponse response;
-  HandleListOffsets(list, ListOffsetsRequest::kVersionMax, broker_.catalog(), response);
+  co_await ServeListOffsets(list, ListOffsetsRequest::kVersionMax, broker_.catalog(), response);
   const ListOffsetsPartitionResponse& result = response.topics.front().partitions.front();
   if (result.error_code == KafkaError::kUnsupportedVersion)
-    return WrongRequest(partition, absl::StrCat("timestamp ", request.timestamp, " has no meaning"), result.error_code);
+    co_return WrongRequest(partition, absl::StrCat("timestamp ", request.timestamp, " has no meaning"),
+                           result.error_code);
   listed = {result.offset.value, result.timestamp.value, result.leader_epoch.value};
-  return OfHandler(result.error_code, partition);
+  co_return OfHandler(result.error_code, partition);
 }
 
 Replicas::Status LedRequests::FindEpochEnd(const TopicPartition& partition, LeaderEpoch epoch, LeaderEpoch current,

@@ -25,7 +25,7 @@ class LedRequests {
   asio::awaitable<Status> WriteMarker(const Replicas::Marker& marker);
   asio::awaitable<Status> DeleteRecords(const TopicPartition& partition, Offset offset);
   Status ListProducers(const TopicPartition& partition, std::vector<Replicas::ActiveProducer>& producers) const;
-  Status ListOffset(const Replicas::OffsetRequest& request, Replicas::ListedOffset& listed) const;
+  asio::awaitable<Status> ListOffset(const Replicas::OffsetRequest& request, Replicas::ListedOffset& listed) const;
   Status FindEpochEnd(const TopicPartition& partition, LeaderEpoch epoch, LeaderEpoch current,
                       Replicas::EpochEnd& end) const;
 

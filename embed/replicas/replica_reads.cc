@@ -21,15 +21,31 @@ constexpr std::chrono::milliseconds kBetweenReadTries{20};
 constexpr uint64_t kCopiedAtOnceMax = 128 << 10;  // from the page cache: faster than the way to another thread
 constexpr size_t kDiskReaders = 4;
 
+// Drops a part of a batch at the end. `position`: of the first batch in its file, for errors.
+absl::Status KeepWholeBatches(Replicas::Records& records, FilePosition position) {
+  BatchWalker walker(records.batches, position);
+  while (walker.Next()) records.next_offset = walker.batch().next_offset().value;
+  records.batches.resize(walker.valid_bytes());
+  return walker.status();
+}
+
 // Copies the whole batches of a slice. May wait for the disk.
 absl::Status CopyBatches(const LogSlice& slice, Replicas::Records& records) {
   records.batches.resize(slice.bytes);
   SLIP_ASSIGN_OR_RETURN(const size_t read, slice.file->ReadAt(records.batches, slice.position));
   if (read < slice.bytes) return absl::DataLossError(absl::StrCat(slice.file->path().native(), " ends too early"));
-  BatchWalker walker(records.batches, slice.position);
-  while (walker.Next()) records.next_offset = walker.batch().next_offset().value;
-  records.batches.resize(walker.valid_bytes());  // without a part of the batch after them
-  return walker.status();
+  return KeepWholeBatches(records, slice.position);
+}
+
+void FillFetched(const PartitionData& data, Replicas::Fetched& fetched) {
+  fetched.log_start = data.log_start_offset.value;
+  fetched.high_watermark = data.high_watermark.value;
+  fetched.last_stable_offset = data.last_stable_offset.value;
+  fetched.diverging = {data.diverging_epoch.epoch.value, data.diverging_epoch.end_offset.value};
+  fetched.aborted.clear();
+  if (data.aborted_transactions)
+    for (const AbortedTransaction& aborted : *data.aborted_transactions)
+      fetched.aborted.push_back({aborted.producer_id, aborted.first_offset.value});
 }
 
 Replicas::Status OfLogRead(const absl::Status& read, const TopicPartition& partition) {
@@ -52,7 +68,11 @@ asio::awaitable<KafkaError> ReplicaReads::TryToLookAt(const TopicPartition& part
   LogManager& logs = broker_.logs();
   const bool all_are_online = logs.offline_directories().empty();
   if (HostedPartition* const led = broker_.catalog().FindPartition(partition); led != nullptr && all_are_online) {
-    look(led->log);
+    const auto look_at_led = [&] { look(led->log); };
+    // Waiting for the disk would hold up the new leader.
+    if (led->leaving) co_return led->log.TryToRead(look_at_led) ? KafkaError::kNone : KafkaError::kReplicaNotAvailable;
+    const PartitionUse use(led->users);
+    co_await led->log.ReadFiles(broker_.catalog().queue(), look_at_led);
     co_return KafkaError::kNone;
   }
   AsyncEvent ended(io_.get_executor());
@@ -70,8 +90,17 @@ asio::awaitable<KafkaError> ReplicaReads::TryToLookAt(const TopicPartition& part
     PartitionLog* const log = logs.Find(partition);
     if (log == nullptr) co_return KafkaError::kUnknownTopicOrPartition;
     if (!replicas_.followed().LookAt(partition, for_fetcher)) {  // then the log is this thread's
-      look(*log);
-      co_return KafkaError::kNone;
+      const auto look_at_own = [&] { look(*log); };
+      if (log->TryToRead(look_at_own)) co_return KafkaError::kNone;
+
+      // The log must keep its owner while this waits for the disk.
+      co_await replicas_.role_changes().Take();
+      const TurnRelease release(replicas_.role_changes());
+      if (logs.Find(partition) != log) co_return KafkaError::kReplicaNotAvailable;
+      if (!replicas_.followed().LookAt(partition, for_fetcher)) {
+        co_await log->ReadFiles(broker_.catalog().queue(), look_at_own);
+        co_return KafkaError::kNone;
+      }
     }
   }
   while (!result) co_await ended.Wait();
@@ -128,14 +157,7 @@ ReplicaReads::Located ReplicaReads::Locate(PartitionLog& log, const Replicas::Re
     located.status = why.ok() ? ToStatus(data.error_code, log.partition()) : ToStatus(why, data.error_code);
     return located;
   }
-  fetched.log_start = data.log_start_offset.value;
-  fetched.high_watermark = data.high_watermark.value;
-  fetched.last_stable_offset = data.last_stable_offset.value;
-  fetched.diverging = {data.diverging_epoch.epoch.value, data.diverging_epoch.end_offset.value};
-  fetched.aborted.clear();
-  if (data.aborted_transactions)
-    for (const AbortedTransaction& aborted : *data.aborted_transactions)
-      fetched.aborted.push_back({aborted.producer_id, aborted.first_offset.value});
+  FillFetched(data, fetched);
   const LogSlice& slice = located.slice;
   const Offset bound = request.read_committed ? data.last_stable_offset : data.high_watermark;
   located.must_wait = may_wait && slice.bytes < request.bytes_min && fetched.diverging.end_offset < 0 &&
@@ -146,6 +168,22 @@ ReplicaReads::Located ReplicaReads::Locate(PartitionLog& log, const Replicas::Re
   if (located.is_loaded && slice.bytes > 0 && !request.as_region)
     located.status = OfLogRead(CopyBatches(slice, fetched.records), log.partition());
   return located;
+}
+
+bool ReplicaReads::ReadFromMemory(const Replicas::ReadRequest& request, const TopicPartition& partition,
+                                  const std::optional<Uuid>& topic_id, Replicas::Fetched& fetched) {
+  const HostedPartition* const led = request.as_region ? nullptr : broker_.catalog().FindPartition(partition);
+  if (led == nullptr || led->leaving || led->log.topic_id() != topic_id) return false;
+  if (!broker_.logs().offline_directories().empty()) return false;
+
+  PartitionData data;
+  const auto wanted = PlanReadForConsumer(led->log, ToFetchPartition(request), request.read_committed, data);
+  const auto copy = wanted ? led->ReadFromMemory(*wanted, request.read_committed) : std::nullopt;
+  if (!copy || copy->bytes.size() < request.bytes_min) return false;
+
+  FillFetched(data, fetched);
+  fetched.records.batches.assign(copy->bytes.begin(), copy->bytes.end());
+  return KeepWholeBatches(fetched.records, FilePosition{0}).ok();
 }
 
 asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::ReadRequest& request,
@@ -163,6 +201,7 @@ asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::Re
   uint64_t truncations = 0;
   const Look locate = [&](PartitionLog& log) {
     is_other_topic = topic_id && log.topic_id() != topic_id;
+    fetched.records.batches.clear();  // of a first look
     located = Locate(log, request, may_wait, fetched);
   };
   const Look count_truncations = [&](PartitionLog& log) { truncations = log.truncations(); };
@@ -171,6 +210,7 @@ asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::Re
     fetched.records.next_offset = request.offset;
     if (const KafkaError error = CheckRole(request, partition); error != KafkaError::kNone)
       co_return ToStatus(error, partition);
+    if (ReadFromMemory(request, partition, topic_id, fetched)) co_return Status();
     if (Status seen = co_await LookAt(partition, locate); !seen.ok()) co_return seen;
     if (is_other_topic) co_return ToStatus(KafkaError::kInconsistentTopicId, partition);
     if (located.must_wait) {

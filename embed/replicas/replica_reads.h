@@ -38,11 +38,14 @@ class ReplicaReads {
     bool is_loaded = false;    // the caller has them, or they are in the page cache for its region
   };
 
-  // Runs `look` on the thread that owns the partition's log.
+  // Runs `look` on the thread that owns the partition's log; again if it first meets files that need the disk.
   asio::awaitable<Status> LookAt(const TopicPartition& partition, const Look& look);
   asio::awaitable<KafkaError> TryToLookAt(const TopicPartition& partition, const Look& look);
   bool HasRole(const TopicPartition& partition) const;  // or is on its way to one
   KafkaError CheckRole(const Replicas::ReadRequest& request, const TopicPartition& partition) const;
+  // Returns true if a led partition has enough records for the request among its recent batches.
+  bool ReadFromMemory(const Replicas::ReadRequest& request, const TopicPartition& partition,
+                      const std::optional<Uuid>& topic_id, Replicas::Fetched& fetched);
   asio::awaitable<Status> ReadWhenReady(const Replicas::ReadRequest& request, Replicas::Fetched& fetched);
   static Located Locate(PartitionLog& log, const Replicas::ReadRequest& request, bool may_wait,
                         Replicas::Fetched& fetched);

@@ -202,7 +202,7 @@ Status Replicas::FindOffset(const Partition& partition, int64_t timestamp, int64
 Status Replicas::ListOffset(const OffsetRequest& request, ListedOffset& listed) const {
   listed = {};
   ReplicaShard& shard = engine_->ShardOf(request.partition);
-  return CallOn(shard, [&] { return shard.led().ListOffset(request, listed); });
+  return AwaitOn(shard, [&] { return shard.led().ListOffset(request, listed); });
 }
 
 Status Replicas::FindEpochEnd(const Partition& partition, int32_t epoch, int32_t leader_epoch, EpochEnd& end) const {

@@ -76,12 +76,14 @@ absl::Status ReplicaShard::Open(const ReplicaShard* first) {
 }
 
 absl::Status ReplicaShard::OpenBroker(const ReplicaShard* first) {
-  const BrokerConfig config{.id = settings_.replicas.broker,
-                            .is_member = true,
-                            .logs = settings_.logs,
-                            .compaction = settings_.compaction,
-                            .ends_if_a_log_dir_fails = false,
-                            .keeps_logs_without_id = true};
+  const BrokerConfig config{
+      .id = settings_.replicas.broker,
+      .is_member = true,
+      .logs = settings_.logs,
+      .compaction = settings_.compaction,
+      .ends_if_a_log_dir_fails = false,
+      .keeps_logs_without_id = true,
+      .recent_bytes_max = RecentBatches::kDefaultBudgetBytes / static_cast<size_t>(settings_.threads)};
   const Broker::Notice notice = [this](const std::string& line) {
     if (broker_ == nullptr) start_lines_.push_back(line);
     if (broker_ != nullptr) Notice(NoticeSeverity::kWarning, line);
@@ -108,7 +110,6 @@ absl::Status ReplicaShard::OpenBroker(const ReplicaShard* first) {
     settings_.replicas.fences = first->settings_.replicas.fences;
   }
   settings_.replicas.takes_all_states = true;
-  settings_.replicas.queue = queue_.get();
   if (settings_.threads == 1) return absl::OkStatus();
   settings_.replicas.logs_turn = LogsTurn(group_.logs_turn, broker_->logs(), *queue_);
   broker_->maintenance().ShareLogs(settings_.replicas.logs_turn, /*removes_deleted_logs=*/first == nullptr);

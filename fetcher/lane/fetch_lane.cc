@@ -34,7 +34,7 @@ FetchLane::FetchLane(const LaneShared& shared, LeaderEndpoint& leader, LaneKind 
              queries_.StopReading();
            }),
       partitions_(config_, kind, reports_),
-      transfers_(*config_.clock, siblings, partitions_, config_.replica_id >= BrokerId{0}),
+      transfers_(*config_.clock, siblings, partitions_),
       quota_(config_, partitions_),
       responses_(config_, partitions_),
       topic_check_(leader, config_, partitions_),
@@ -82,9 +82,7 @@ asio::awaitable<void> FetchLane::RunRounds() {
     const TimePoint next_due = partitions_.WakeDelayed(now);
     if (!run_.fetch_under_way && queues.HasLocalWork()) continue;
     queries_.Start();
-    if (!run_.fetch_under_way && transfers_.AwaitsArrivals()) {
-      co_await Sleep(transfers_.arrivals_until() - now);
-    } else if (run_.fetch_under_way || StartFetch()) {
+    if (run_.fetch_under_way || StartFetch()) {
       co_await FinishFetch();
     } else {
       co_await WaitForSomethingToFetch(next_due);
@@ -181,7 +179,7 @@ bool FetchLane::StartWrites(Fetch& fetch, TimePoint awaited_since) {
     quota_.CountFetched(*records.partition, records.batches.size());
     if (records.evidence) transfers_.ChooseLane(*records.partition, *records.evidence);
   }
-  transfers_.OnResponseProcessed();
+  transfers_.MarkWaitingAsLeaving();
   if (MayFetchAhead() && IsUndisturbed()) StartFetch();
   for (const FetchedRecords& records : *fetched) StartWrite(records, fetch);
   if (kind_ == LaneKind::kBulk && fetch.exchange.response.throttle_time_ms == 0) {
@@ -214,6 +212,8 @@ std::chrono::nanoseconds FetchLane::WaitForRate() const {
 
 bool FetchLane::StartFetch() {
   if (WaitForRate().count() > 0) return false;
+  // A lane without partitions gets them with the next response of the other one.
+  if (siblings_ != nullptr && !partitions_.session().Idle()) siblings_->CollectPartitions(kind_);
   quota_.Apply();
   if (partitions_.session().Idle() || quota_.NothingToFetch()) return false;
   reports_.lane.requests.fetch_add(1, std::memory_order_relaxed);
@@ -233,7 +233,7 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
   }
   FetchSession& session = partitions_.session();
   FetchRequest& request = fetch.exchange.request;
-  request.max_wait_ms = session.WantsNone() || transfers_.Acknowledges() ? 0 : static_cast<int32_t>(wait_max_.count());
+  request.max_wait_ms = session.WantsNone() ? 0 : static_cast<int32_t>(wait_max_.count());
   request.min_bytes = config_.replica_fetch_min_bytes;
   request.max_bytes = partitions_.ResponseBytes();
   if (reports_.responses() == 0 && LinkWidth::IsLong(leader_.round_trip()))

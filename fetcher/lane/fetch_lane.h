@@ -72,7 +72,7 @@ class FetchLane {
   // --- called by the other lanes of the thread, at any time
   // Takes over a partition. REQUIRES: Holds() is false for it.
   void Adopt(std::unique_ptr<FollowedPartition> partition);
-  bool HasQuietPartitions() const { return transfers_.HasQuietPartitions(); }  // see SiblingLanes
+  void TransferWaiting();  // see SiblingLanes::CollectPartitions
   void OnFlushEnded(const TopicPartition& name, const PartitionLog* log, const absl::Status& flushed);
   // Offers the thread's log cleaner, which is free. True: this lane now uses it.
   bool TakeLogCleaner() { return between_rounds_ && !run_.over() && maintenance_.StartCompaction(); }
@@ -120,9 +120,7 @@ class FetchLane {
   asio::awaitable<void> Sleep(std::chrono::nanoseconds at_most);
 
   // --- one fetch
-  bool IsUndisturbed() {
-    return !partitions_.queues().HasLocalWork() && !CommandsWait() && !transfers_.AwaitsArrivals();
-  }
+  bool IsUndisturbed() { return !partitions_.queues().HasLocalWork() && !CommandsWait(); }
   bool StartFetch();  // false: there is nothing to fetch, or a rate limit says to wait
   asio::awaitable<void> Send(Fetch& fetch);
   // True if the next fetch may be sent before the records of the last response are written. A replica must wait, since

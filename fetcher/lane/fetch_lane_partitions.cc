@@ -27,8 +27,13 @@ void FetchLane::Adopt(std::unique_ptr<FollowedPartition> partition) {
   partitions_.IncludeInFetch(adopted);
   maintenance_.OnTransferred(adopted);
   // A pause after a failure is not cut short.
-  if (without_work_ || transfers_.AwaitsArrivals()) run_.sleep.Interrupt();
-  transfers_.OnArrival();
+  if (without_work_) run_.sleep.Interrupt();
+}
+
+void FetchLane::TransferWaiting() {
+  if (!between_rounds_ || run_.over() || CommandsWait()) return;  // a removal must find its partitions here
+  transfers_.MarkWaitingAsLeaving();
+  TransferLeaving();
 }
 
 PartitionLog* FetchLane::LogOf(const TopicPartition& partition) {

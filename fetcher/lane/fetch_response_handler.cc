@@ -176,7 +176,10 @@ std::optional<size_t> FetchResponseHandler::AcceptRecords(FollowedPartition& par
                        .leader_log_start_offset = data.log_start_offset});
   // What came with records of a newer leader says nothing about how active the partition is.
   if (run.end != BatchRun::End::kNewerLeader)
-    accepted_.back().evidence = LaneEvidence{lag, run.bytes, asked.partition_max_bytes};
+    accepted_.back().evidence = LaneEvidence{.lag = lag,
+                                             .response_bytes = run.bytes,
+                                             .asked_bytes = asked.partition_max_bytes,
+                                             .is_replica = config_.replica_id >= BrokerId{0}};
   partition.lag = lag;
   if (run.bytes > 0) {
     partition.fetch.FetchFrom(run.next_offset, run.last_epoch);

@@ -62,7 +62,7 @@ struct FollowedPartition {
 
   // --- lanes
   LaneKind lane = LaneKind::kBulk;  // the lane where it belongs, even before it is transferred there
-  bool is_acknowledging = false;    // it stays in the idle lane for one more fetch: see LaneTransfers::ChooseLane
+  bool is_woken = false;            // it stays in the idle lane until the tail lane builds a request
   TimePoint active_at;              // when records came last, or when it came to the tail lane
   std::list<FollowedPartition*>::iterator by_activity;  // its place in LaneTransfers::by_activity_, in the tail lane
   // When its log was last maintained and last checked for compaction. Kept here, not in the lane, so that a partition

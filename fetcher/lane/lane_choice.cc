@@ -12,7 +12,7 @@ constexpr int32_t kTailPartitionBytes = 1 << 20;
 // Small enough for the processor's cache to hold what is received, checked and written, large enough that a write costs
 // little per byte: with 512 KiB a catch-up into memory is a fifth slower (`scripts/compare follow --settings`).
 constexpr int32_t kResponseBytes = 4 << 20;
-// A partition that has just become active joins the next request of the tail lane: the one under way must end soon.
+// A partition that is new, or has caught up, joins the next request of the tail lane: the one under way must end soon.
 constexpr std::chrono::milliseconds kTailWaitMax{20};
 
 }  // namespace
@@ -45,7 +45,7 @@ std::chrono::milliseconds TailWait(std::chrono::milliseconds wait_max, int32_t f
 LaneKind LaneFor(LaneKind now, const LaneEvidence& seen) {
   // The same measure in both directions, or a partition at the border would change lanes with every response.
   const bool much = seen.response_bytes >= static_cast<uint64_t>(std::min(seen.asked_bytes, kTailPartitionBytes)) / 2;
-  if (now == LaneKind::kBulk) return seen.lag > 0 || much ? LaneKind::kBulk : LaneKind::kTail;
+  if (now == LaneKind::kBulk) return seen.lag > 0 || (much && !seen.is_replica) ? LaneKind::kBulk : LaneKind::kTail;
   if (seen.lag > 0 && much) return LaneKind::kBulk;
   if (seen.is_sporadic && seen.lag <= 0) return now;
   if (seen.response_bytes > 0) return LaneKind::kTail;

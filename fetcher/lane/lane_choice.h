@@ -20,8 +20,7 @@ const char* LaneName(LaneKind kind);
 
 // A partition of the tail lane becomes idle after this time without records.
 inline constexpr std::chrono::milliseconds kQuietAfter{1000};
-// If the tail lane has partitions that are about to become idle, the idle lane waits for them before its next fetch,
-// but at most this long. Usually the tail lane ends a fetch in this time, even if the leader is far away.
+// Has no effect. Released programs may name it.
 inline constexpr std::chrono::milliseconds kArrivalsWithin{150};
 
 struct LaneLimits {
@@ -41,6 +40,9 @@ struct LaneEvidence {
   // It was quiet before these records, so it changes lanes only if it is behind. Only a Consumer sets this: a replica's
   // next fetch acknowledges the records, and must be a quick one.
   bool is_sporadic = false;
+  // Without lag a replica is in the ISR, or joins it. Producers then wait for it, so it must not wait for the direct
+  // writes of the bulk lane.
+  bool is_replica = false;
 };
 LaneKind LaneFor(LaneKind now, const LaneEvidence& seen);
 

@@ -84,6 +84,11 @@ void LaneGroup::TransferPartition(std::unique_ptr<FollowedPartition> partition) 
   lane.Adopt(std::move(partition));
 }
 
+void LaneGroup::CollectPartitions(LaneKind to) {
+  if (to == LaneKind::kTail) At(LaneKind::kIdle).TransferWaiting();
+  if (to == LaneKind::kIdle) At(LaneKind::kTail).TransferWaiting();
+}
+
 bool LaneGroup::OfferLogCleaner(LaneKind from) {
   for (size_t step = 1; step < kLaneKinds; ++step)
     if (lanes_[(static_cast<size_t>(from) + step) % kLaneKinds]->TakeLogCleaner()) return true;

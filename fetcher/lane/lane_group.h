@@ -39,7 +39,7 @@ class LaneGroup final : SiblingLanes {
   void TransferPartition(std::unique_ptr<FollowedPartition> partition) override;
   bool IdleIsFetching() override { return At(LaneKind::kIdle).fetch_under_way(); }
   bool TailIsFetching() override { return At(LaneKind::kTail).fetch_under_way(); }
-  bool HasQuietPartitions() override { return At(LaneKind::kTail).HasQuietPartitions(); }
+  void CollectPartitions(LaneKind to) override;
   bool OfferLogCleaner(LaneKind from) override;
   void OnFlushEnded(const TopicPartition& name, const PartitionLog* log, const absl::Status& flushed) override;
 

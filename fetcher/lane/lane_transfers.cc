@@ -14,7 +14,7 @@ void LaneTransfers::Insert(std::unique_ptr<FollowedPartition> partition) {
 
 std::unique_ptr<FollowedPartition> LaneTransfers::Extract(FollowedPartition& partition) {
   std::erase(leaving_, &partition);
-  if (std::exchange(partition.is_acknowledging, false)) std::erase(acknowledging_, &partition);
+  if (std::exchange(partition.is_woken, false)) std::erase(woken_, &partition);
   if (kind_ == LaneKind::kTail) by_activity_.Erase(partition);
   return partitions_.Extract(partition);
 }
@@ -24,10 +24,14 @@ void LaneTransfers::ChooseLane(FollowedPartition& partition, const LaneEvidence&
   if (seen.response_bytes > 0 && kind_ == LaneKind::kTail) by_activity_.NoteRecords(partition, clock_.Now());
   const LaneKind to = LaneFor(kind_, seen);
   if (to == kind_) return;
-  const bool would_wait =
-      is_replica_ && kind_ == LaneKind::kIdle && to == LaneKind::kTail && siblings_->TailIsFetching();
-  if (would_wait && !std::exchange(partition.is_acknowledging, true)) return awakened_.push_back(&partition);
-  Leave(partition, to);
+
+  const bool would_wait = kind_ == LaneKind::kIdle && to == LaneKind::kTail && siblings_->TailIsFetching();
+  if (!would_wait) return Leave(partition, to);
+  NoteWoken(partition);
+}
+
+void LaneTransfers::NoteWoken(FollowedPartition& partition) {
+  if (!std::exchange(partition.is_woken, true)) woken_.push_back(&partition);
 }
 
 void LaneTransfers::Leave(FollowedPartition& partition, LaneKind to) {
@@ -36,35 +40,25 @@ void LaneTransfers::Leave(FollowedPartition& partition, LaneKind to) {
   leaving_.push_back(&partition);
 }
 
-void LaneTransfers::OnResponseProcessed() {
+void LaneTransfers::MarkWaitingAsLeaving() {
   if (siblings_ == nullptr) return;
-  if (kind_ == LaneKind::kTail) SendQuietToIdle();
-  if (kind_ != LaneKind::kIdle) return;
-  SendAcknowledgedToTail();
-  acknowledging_.swap(awakened_);
-  if (!Acknowledges() && siblings_->HasQuietPartitions()) arrivals_until_ = clock_.Now() + kArrivalsWithin;
+  if (kind_ == LaneKind::kTail && !siblings_->IdleIsFetching()) SendQuietToIdle();
+  if (kind_ == LaneKind::kIdle && !siblings_->TailIsFetching()) SendWokenToTail();
 }
 
-void LaneTransfers::SendAcknowledgedToTail() {
-  for (FollowedPartition* partition : acknowledging_) {
-    partition->is_acknowledging = false;
+void LaneTransfers::SendWokenToTail() {
+  for (FollowedPartition* partition : woken_) {
+    partition->is_woken = false;
     if (MayLeave(*partition)) Leave(*partition, LaneKind::kTail);
   }
-  acknowledging_.clear();
+  woken_.clear();
 }
 
-// While the idle lane's long poll is under way the quiet partitions stay here: there, nobody would fetch them until it
-// ends.
 void LaneTransfers::SendQuietToIdle() {
-  if (siblings_->IdleIsFetching()) return;
   by_activity_.VisitQuiet(clock_.Now(), [this](FollowedPartition& partition) {
     if (MayLeave(partition)) Leave(partition, LaneKind::kIdle);
     return true;
   });
-}
-
-bool LaneTransfers::HasQuietPartitions() const {
-  return !by_activity_.VisitQuiet(clock_.Now(), [this](const FollowedPartition& each) { return !MayLeave(each); });
 }
 
 bool LaneTransfers::MayLeave(const FollowedPartition& partition) const {
@@ -78,8 +72,12 @@ std::vector<FollowedPartition*> LaneTransfers::TakeLeaving() {
 
 bool LaneTransfers::StaysAfterAll(FollowedPartition& partition) {
   const bool fetched = partition.fetch.IsFetched();
-  const bool poll_has_begun = partition.lane == LaneKind::kIdle && siblings_->IdleIsFetching();
+  const bool wakes = kind_ == LaneKind::kIdle && partition.lane == LaneKind::kTail;
+  const bool poll_has_begun =
+      wakes ? siblings_->TailIsFetching() : partition.lane == LaneKind::kIdle && siblings_->IdleIsFetching();
   if (fetched && !poll_has_begun) return false;
+
+  if (fetched && wakes) NoteWoken(partition);
   partition.lane = kind_;
   if (fetched) partitions_.IncludeInFetch(partition);  // else this lane ends what it is at, then fetches it again
   return true;

@@ -1,17 +1,32 @@
 #include "fetcher/lane/lane_writer.h"
 
+#include <algorithm>
+
 #include "log/record_batch.h"
 
 namespace slipstream {
 namespace {
 
-// What comes in such amounts is rarely read soon after, so it need not stay in the page cache.
-constexpr size_t kUncachedBytesMin = 256 << 10;
+// The end of a replica's catch-up goes through the page cache. The partition then has its full ISR sooner, and
+// consumers find the newest records in memory if this broker becomes the leader.
+constexpr double kCachedEndBytes = 32 << 20;
+
+// Estimates the bytes between the log end and the leader's high watermark from the records of this response.
+double BytesBehind(const FetchedRecords& fetched) {
+  const int64_t offsets = fetched.leader_high_watermark - fetched.partition->log().log_end_offset();
+  const auto records = static_cast<double>(std::max<uint64_t>(fetched.records, 1));
+  return static_cast<double>(offsets) * static_cast<double>(fetched.batches.size()) / records;
+}
 
 }  // namespace
 
-WriteHint LaneWriter::HintFor(ByteSpan batches) const {
-  if (batches.size() < kUncachedBytesMin) return WriteHint::kCached;
+// A follower does not know the ISR, but a member never lacks records below the high watermark. The next fetch of a lane
+// waits for all its writes, so a replica waits for the device only in the lane of those that catch up.
+WriteHint LaneWriter::HintFor(const FetchedRecords& fetched, size_t bytes) const {
+  const bool catches_up = kind_ == LaneKind::kBulk && BytesBehind(fetched) > kCachedEndBytes;
+  if (config_.replica_id >= BrokerId{0} && !catches_up) return WriteHint::kAwaited;
+
+  if (bytes < kUncachedBytesMin) return WriteHint::kCached;
   return kind_ == LaneKind::kBulk ? WriteHint::kBulk : WriteHint::kUncached;
 }
 
@@ -20,7 +35,7 @@ WriteResult LaneWriter::Begin(const FetchedRecords& fetched) {
   WriteResult result = Check(fetched);
   if (result.good_bytes == 0) return result;
   result.remaining = WriteResult::Remaining::kAll;
-  if (!result.status.ok() || HintFor(fetched.batches) != WriteHint::kCached) return result;
+  if (!result.status.ok() || fetched.batches.size() >= kUncachedBytesMin) return result;
   const std::optional<absl::Status> written = fetched.partition->log().AppendNow(queue_, fetched.batches);
   if (!written) return result;
   if (!written->ok()) return {.status = *written};
@@ -56,7 +71,7 @@ asio::awaitable<WriteResult> LaneWriter::Finish(const FetchedRecords& fetched, W
   absl::Status written;
   if (begun.remaining == WriteResult::Remaining::kAll) {
     const ByteSpan good = fetched.batches.first(begun.good_bytes);
-    written = co_await log.AppendAsFollower(queue_, good, HintFor(good), /*checked=*/true);
+    written = co_await log.AppendAsFollower(queue_, good, HintFor(fetched, good.size()), /*checked=*/true);
   }
   if (written.ok() && MustFlush(log)) written = co_await Flush(log);
   if (!written.ok()) co_return WriteResult{.status = written};

@@ -61,7 +61,7 @@ class LaneWriter {
  private:
   WriteResult Check(const FetchedRecords& fetched);
   asio::awaitable<absl::Status> Flush(PartitionLog& log);
-  WriteHint HintFor(ByteSpan batches) const;
+  WriteHint HintFor(const FetchedRecords& fetched, size_t bytes) const;
 
   const LaneKind kind_;
   IoQueue& queue_;

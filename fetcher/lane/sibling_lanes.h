@@ -17,9 +17,8 @@ class SiblingLanes {
   virtual bool IdleIsFetching() = 0;
   // The same for the tail lane. A partition that arrives there waits until this fetch has ended.
   virtual bool TailIsFetching() { return false; }
-  // Called by the idle lane before its next fetch. True: the tail lane has partitions without recent records. It
-  // transfers them when its current fetch ends, unless the idle lane has sent its next fetch by then.
-  virtual bool HasQuietPartitions() = 0;
+  // Called before the lane `to` builds a request: the others transfer the partitions that have waited for it.
+  virtual void CollectPartitions(LaneKind /*to*/) {}
   // Offers the thread's log cleaner, which is free, to the lanes other than `from`. True: one of them now uses it.
   virtual bool OfferLogCleaner(LaneKind from) = 0;
   // Tells all lanes that an fsync has ended. The partition may be in another lane than when it began, or in none.

@@ -12,8 +12,6 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kUncachedBytesMin = 256 << 10;
-
 bool IsEmpty(const PartitionLog& log) { return log.log_end_offset() == log.local_log_start_offset(); }
 
 // Notes the batch with the record at `offset`, or the next one. Returns false if compaction has left none.
@@ -125,7 +123,7 @@ asio::awaitable<absl::Status> LinkedLogWriter::Append(HostedPartition& partition
   SLIP_CO_RETURN_IF_ERROR(co_await log.AppendAsFollower(queue_, batches, hint));
   const bool has_followers = partition.LowestAwaited() < log.log_end_offset();
   if (is_large && has_followers) partition.recent.Add(batches, std::move(memory), std::move(held));
-  partition.OnAppended(batches.size());
+  partition.OnBatchesAppended(batches);
   co_return absl::OkStatus();
 }
 
@@ -134,6 +132,11 @@ asio::awaitable<absl::Status> LinkedLogWriter::BeginAt(HostedPartition& partitio
   const TurnRelease release(partition.append_turn);
   if (partition.leaving) co_return NotLed();
   co_return co_await RestartAt(partition, offset);
+}
+
+asio::awaitable<void> LinkedLogWriter::Read(HostedPartition& partition, absl::FunctionRef<void()> read) {
+  const PartitionUse use(partition.users);
+  co_await partition.log.ReadFiles(queue_, read);
 }
 
 struct LinkedLogWriter::Restarts {
@@ -150,6 +153,9 @@ struct LinkedLogWriter::Restarts {
 
 asio::awaitable<absl::Status> LinkedLogWriter::RestartAt(HostedPartition& partition, Offset offset) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  co_await partition.log.files_turn().Take();
+  const TurnRelease release(partition.log.files_turn());
+
   if (next_restarts_ == nullptr || next_restarts_->all.size() == kRestartsAtOnce)
     next_restarts_ = std::make_shared<Restarts>(executor);
   const std::shared_ptr<Restarts> restarts = next_restarts_;
@@ -184,7 +190,8 @@ asio::awaitable<absl::Status> LinkedLogWriter::RaiseLogStart(HostedPartition& pa
   if (partition.leaving) co_return NotLed();
   const Offset start = std::min(offset, partition.log.high_watermark());
   if (start <= partition.log.log_start_offset()) co_return absl::OkStatus();
-  const absl::Status raised = partition.log.MaybeIncrementLogStartOffset(start);
+  const auto raise_start = [&] { return partition.log.MaybeIncrementLogStartOffset(start); };
+  const absl::Status raised = co_await partition.log.WithFiles(queue_, raise_start);
   partition.OnLogStart();
   co_return raised;
 }

@@ -58,6 +58,8 @@ class LinkedLogWriter {
   asio::awaitable<absl::Status> BeginAt(HostedPartition& partition, Offset offset);
   // Deletes what the source has deleted, below `offset`.
   asio::awaitable<absl::Status> RaiseLogStart(HostedPartition& partition, Offset offset);
+  // See PartitionLog::ReadFiles.
+  asio::awaitable<void> Read(HostedPartition& partition, absl::FunctionRef<void()> read);
 
  private:
   struct Restarts;

@@ -104,9 +104,13 @@ asio::awaitable<absl::Status> PositionFinder::CheckNothingIsLost(LinkedPartition
   if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
   const bool is_uncompacted =
       !hosted->log.compacted() && !hosted->log.first_dirty_offset() && !leadership_.WasTakenOver(target.topic);
-  SLIP_CO_ASSIGN_OR_RETURN(std::vector<LogGap> gaps, FindGapsAtSegments(hosted->log, is_uncompacted));
+  absl::StatusOr<std::vector<LogGap>> gaps;
+  const auto find_gaps = [&] { gaps = FindGapsAtSegments(hosted->log, is_uncompacted); };
+  co_await records_.writer().Read(*hosted, find_gaps);
+  SLIP_CO_RETURN_IF_ERROR(gaps.status());
+
   const absl::StatusOr<std::optional<LogGap>> lost =
-      co_await FindLostRecords(source_partitions_, partition.copy.source, start, std::move(gaps));
+      co_await FindLostRecords(source_partitions_, partition.copy.source, start, *std::move(gaps));
   SLIP_CO_RETURN_IF_ERROR(lost.status());
   if (const std::optional<LogGap>& gap = *lost)
     co_return absl::DataLossError(absl::StrCat("the link's log has lost offsets ", gap->begin.value, " to ",
@@ -118,8 +122,16 @@ asio::awaitable<absl::Status> PositionFinder::CheckNothingIsLost(LinkedPartition
 
 asio::awaitable<absl::Status> PositionFinder::SetPosition(LinkedPartition& partition, HostedPartition& hosted,
                                                           Offset start, Offset end) {
-  const absl::StatusOr<std::optional<LastBatch>> last = ReadLastBatch(hosted.log);
+  absl::StatusOr<std::optional<LastBatch>> last;
+  absl::StatusOr<std::optional<LastRecord>> last_record;
+  const auto read_end = [&] {
+    last = ReadLastBatch(hosted.log);
+    if (last.ok() && *last) last_record = ReadLastRecordOf(hosted.log, **last);
+  };
+  co_await records_.writer().Read(hosted, read_end);
   if (!last.ok()) co_return last.status();
+  if (hosted.leaving) co_return absl::AbortedError("this broker does not lead the partition any more");
+
   const auto source_topic = source_.topics.find(partition.copy.source.topic);
   if (source_topic != source_.topics.end()) partition.copy.source_topic_id = source_topic->second.topic_id;
   partition.copy.target_topic_id = hosted.log.topic_id();
@@ -153,7 +165,7 @@ asio::awaitable<absl::Status> PositionFinder::SetPosition(LinkedPartition& parti
   }
   if (can_compare) {
     partition.last_batch = *last;
-    SLIP_CO_ASSIGN_OR_RETURN(partition.last_record, ReadLastRecordOf(hosted.log, **last));
+    SLIP_CO_ASSIGN_OR_RETURN(partition.last_record, std::move(last_record));
     if (partition.last_record && leadership_.WasTakenOver(partition.copy.target.topic))
       tombstones_.OnTakenOver(partition.copy.source, partition.last_record->print.timestamp);
     // A response begins with the whole batch.

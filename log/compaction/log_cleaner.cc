@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "log/check.h"
+#include "log/io/disk_call.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -60,7 +61,7 @@ absl::Status LogCleaner::Poll() {
 void LogCleaner::Stop() {
   if (log_ == nullptr) return;
   compaction_->Cancel();
-  if (step_.valid()) step_.wait();
+  if (step_.valid()) WaitForDisk([this] { step_.wait(); }).IgnoreError();
   log_->AbandonCompaction(*compaction_);
   compaction_.reset();
   log_ = nullptr;

@@ -5,6 +5,7 @@
 //   IoQueue  bulk writes, fsyncs and removals of one thread, asynchronous: io_uring, or threads where that is refused
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
@@ -18,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "log/append_turn.h"
 #include "log/asio.h"
 #include "log/bytes.h"
 #include "log/offset.h"
@@ -75,6 +77,8 @@ class File {
   virtual absl::StatusOr<Timestamp> ModifiedAt() = 0;
   // For a file that replaces others: retention uses this time for records without a timestamp (LOG-108).
   virtual absl::Status SetModifiedAt(Timestamp time) = 0;
+  // Reads as ReadAt does if that needs no disk. nullopt: it would wait, or fail; ReadAt then does it, or says why not.
+  virtual std::optional<size_t> ReadCachedAt(std::span<std::byte> /*into*/, FilePosition) { return std::nullopt; }
   // Returns false if reading these bytes would wait for the disk. May be wrong in both directions for a moment.
   virtual bool IsCached(FilePosition, uint64_t /*bytes*/) { return true; }
   // Reads these bytes into the page cache; blocks until they are there.
@@ -138,7 +142,12 @@ enum class WriteHint {
   kCached,    // consumers read it soon, so keep it in the page cache
   kUncached,  // a large amount: drop the pages once written, where the file system can (RWF_DONTCACHE)
   kBulk,      // the same while catching up: the append may wait for an fsync when a segment is full
+  // For PartitionLog only: a leader waits for the append. It goes to the page cache, even after direct ones, unless
+  // log.write.mode says otherwise.
+  kAwaited,
 };
+// Appends of at least this size are rarely read soon, so they need not stay in the page cache.
+inline constexpr size_t kUncachedBytesMin = 256 << 10;
 
 // Queues I/O of one thread and resumes the awaiting coroutine on that thread. Operations finish in any order.
 class IoQueue {
@@ -169,11 +178,24 @@ class IoQueue {
   // As FileIo::RemoveTree, file by file. Stops between two files, with kCancelled, once `go_on` returns false.
   asio::awaitable<absl::Status> RemoveTree(FileIo& io, std::filesystem::path directory, std::function<bool()> go_on);
 
+  // Does `work` on this thread. If the thread serves clients, `work` pauses whenever it would wait for the disk of a
+  // log dir, and other coroutines run meanwhile: see disk_call.h. REQUIRES: `work` holds no mutex during such a call.
+  asio::awaitable<absl::Status> DoPausable(absl::FunctionRef<absl::Status()> work);
+  // Notes that this thread serves clients, so that it must not wait for a disk. REQUIRES: no operation is under way.
+  void ServeClients() { serves_clients_ = true; }
+  bool serves_clients() const { return serves_clients_; }
+
  protected:
   void set_write_now_bytes_max(size_t bytes) { write_now_bytes_max_ = bytes; }
 
  private:
+  static constexpr int kFibersMax = 128;  // each has a stack
+
+  asio::awaitable<absl::Status> DoOnFiber(absl::FunctionRef<absl::Status()> work);
+
   size_t write_now_bytes_max_;  // a member, not a virtual call: every small append reads it
+  bool serves_clients_ = false;
+  AppendTurn fibers_{kFibersMax};
 };
 
 }  // namespace slipstream

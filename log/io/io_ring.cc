@@ -70,6 +70,11 @@ absl::StatusOr<std::unique_ptr<IoRing>> IoRing::Create(asio::io_context& io, uns
     ring->ring_.ring_fd = -1;
     return absl::UnavailableError(absl::StrCat("io_uring: ", std::generic_category().message(-made)));
   }
+  // By default the kernel has four workers for each core. The fsyncs of two logs would take them all, and writes into
+  // the page cache would wait for the device. Before Linux 5.15 this call fails, and the default stays.
+  std::array<unsigned, 2> workers_max = {operations_max, 0};
+  (void)io_uring_register_iowq_max_workers(&ring->ring_, workers_max.data());
+
   const int wakeup = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (wakeup < 0)
     return absl::ResourceExhaustedError(absl::StrCat("eventfd: ", std::generic_category().message(errno)));

@@ -26,7 +26,10 @@ bool ShouldWriteInline(const File& file, size_t bytes, WriteHint hint) {
 ThreadedIoQueue::ThreadedIoQueue() : IoQueue(kWriteNowBytesMax) {}
 
 asio::awaitable<absl::Status> ThreadedIoQueue::Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) {
-  if (ShouldWriteInline(file, bytes.size(), hint)) co_return file.WriteAt(bytes, at);
+  // Producers wait for such a write, and fsyncs may have taken all disk threads. The copy takes about a millisecond.
+  constexpr size_t kCachedBytesMax = 1 << 20;
+  const bool is_awaited = hint == WriteHint::kCached && bytes.size() <= kCachedBytesMax;
+  if (is_awaited || ShouldWriteInline(file, bytes.size(), hint)) co_return file.WriteAt(bytes, at);
   co_return co_await OnDiskThread([&] { return file.WriteAt(bytes, at); });
 }
 

@@ -62,6 +62,62 @@ TEST_F(ServerTest, Log152_RegionsOfFilesStandWhereTheFrameLeavesRoom) {
   Run(test(*this, ByteSpan(large).subspan(1000), small));
 }
 
+TEST_F(ServerTest, SmallAndLargeRegionsOfMemoryAndFilesArriveIntact) {
+  const TempDir dir;
+  const std::vector<std::byte> content = Counting(300'000);
+  const FileRegion whole = Region(SystemFileIo(), dir.path() / "records", content, 0, content.size());
+  std::vector<ByteSpan> parts;
+  // Pieces of up to 32 KiB are gathered, and leave once they make 128 KiB.
+  for (const size_t bytes : {1u, 200'000u, 100u, 32'768u, 32'767u, 32'768u, 32'768u, 32'769u, 7u}) {
+    for (const bool in_memory : {false, true}) {
+      const size_t from = parts.size() * 13;
+      parts.push_back(ByteSpan(content).subspan(from, bytes));
+      const FileRegion of_memory{.bytes = bytes, .in_memory = parts.back()};
+      const FileRegion of_file{.file = whole.file, .position = {from}, .bytes = bytes};
+      handler_.scripts[1].regions.push_back(in_memory ? of_memory : of_file);
+    }
+  }
+
+  Start();
+  const auto client = [&]() -> asio::awaitable<void> {
+    tcp::socket socket = co_await Connect();
+    const std::vector<std::byte> request = Frame(1);
+    for (int round = 0; round < 2; ++round) {
+      co_await Write(socket, request);
+      const std::vector<std::byte> response = co_await ReadAnswer(socket);
+      ExpectSpliced(response, parts);
+    }
+  };
+  Run(client());
+}
+
+// The first read of a request takes 2048 bytes, so it ends at each place around the size of the next one.
+TEST_F(ServerTest, PipelinedRequestsAroundTheFirstReadKeepTheirOrder) {
+  const size_t smallest = Frame(0).size();
+  std::vector<std::byte> requests, last_body;
+  int32_t count = 0;
+  for (size_t around = 2042; around <= 2054; ++around) {
+    for (const size_t bytes : {around, smallest, smallest + 1, size_t{2100}}) {
+      last_body = Counting(bytes - smallest);
+      const std::vector<std::byte> request = Frame(count++, last_body);
+      requests.insert(requests.end(), request.begin(), request.end());
+    }
+  }
+
+  Start();
+  const auto client = [&]() -> asio::awaitable<void> {
+    tcp::socket socket = co_await Connect();
+    co_await Write(socket, requests);
+    for (int32_t expected = 0; expected < count; ++expected) {
+      const int32_t id = co_await ReadCorrelationId(socket);
+      EXPECT_EQ(id, expected);
+    }
+  };
+  Run(client());
+  ASSERT_GE(handler_.last_body.size(), last_body.size());
+  EXPECT_TRUE(std::ranges::equal(ByteSpan(handler_.last_body).last(last_body.size()), last_body));
+}
+
 TEST_F(ServerTest, RegionsOfFilesWithoutADescriptorAreCopied) {
   Start();
   MemoryIo disk;

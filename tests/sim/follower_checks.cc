@@ -111,6 +111,8 @@ bool Follower::AsksFor(const SimLeader& leader, const Followed& followed) {
 }
 
 void Follower::OnFetchSent(const SimLeader& leader, const Asked& asked) {
+  for (const auto& [name, partition] : asked)
+    if (AsksFor(leader, Of(name))) lane_watch_.OnAskedFor(name, *Of(name).holder->lanes);
   lane_watch_.OnFetchSent(leader, asked);
   if (disk_->crashed()) return;
   const bool proves = options_.replica || options_.flush_mode == FlushMode::kDurable;

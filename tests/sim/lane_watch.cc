@@ -69,6 +69,15 @@ void LaneWatch::OnFetchSent(const SimLeader& leader, const Witness::Asked& asked
   in_flight_[&leader] = std::move(names);
 }
 
+void LaneWatch::OnAskedFor(const TopicPartition& partition, const LaneGroup& group) {
+  const FetchLane* const lane = group.LaneOf(partition);
+  if (lane == nullptr || lane->kind() == LaneKind::kBulk) return;
+
+  const FetchLane& other = group.lane(lane->kind() == LaneKind::kIdle ? LaneKind::kTail : LaneKind::kIdle);
+  for (auto& [leader, names] : in_flight_)
+    if (leader == &other.leader()) names.erase(partition);
+}
+
 void LaneWatch::OnLetGo(const TopicPartition& partition) {
   for (auto& [leader, names] : in_flight_) names.erase(partition);
 }

@@ -32,6 +32,8 @@ class LaneWatch {
   void OnFetchEnded(const SimLeader& leader) { in_flight_.erase(&leader); }
   // Who asked for it before and still waits will ignore what comes.
   void OnLetGo(const TopicPartition& partition);
+  // The idle or the tail lane may take a partition during the other one's poll, and that lane then ignores what comes.
+  void OnAskedFor(const TopicPartition& partition, const LaneGroup& group);
   void OnProcessEnd() { last_in_.clear(); }
 
   const LaneMoves& moves() const { return moves_; }

@@ -68,6 +68,12 @@ asio::awaitable<absl::Status> SimQueue::Sync(File& file) {
   co_return synced;
 }
 
+// Most calls find what they need in memory. During the others a broker serves requests.
+asio::awaitable<absl::Status> SimQueue::DoBlocking(std::function<absl::Status()> work) {
+  if (serves_clients() && random_.Chance({1, 8})) co_await naps_.For(Delay());
+  co_return work();
+}
+
 // Whose files they were may be another's by now.
 asio::awaitable<absl::Status> SimQueue::Remove(FileIo& io, const std::filesystem::path& path) {
   const bool early = random_.Chance({1, 2});

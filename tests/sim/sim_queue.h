@@ -30,6 +30,7 @@ class SimQueue final : public IoQueue {
   asio::awaitable<absl::Status> WriteDirect(File& file, DirectParts parts, FilePosition at) override;
   asio::awaitable<absl::Status> Sync(File& file) override;
   asio::awaitable<absl::Status> Remove(FileIo& io, const std::filesystem::path& path) override;
+  asio::awaitable<absl::Status> DoBlocking(std::function<absl::Status()> work) override;
 
   // What is under way ends at once, as does what comes.
   void Hurry() { naps_.End(); }

@@ -24,6 +24,12 @@ class SimulatedDisk::OpenFile final : public File {
     std::memcpy(into.data(), node_->content.data() + at.value, bytes);
     return bytes;
   }
+  // Every fourth read would have to wait.
+  std::optional<size_t> ReadCachedAt(std::span<std::byte> into, FilePosition at) override {
+    if (cached_reads_++ % 4 == 0) return std::nullopt;
+    const absl::StatusOr<size_t> read = ReadAt(into, at);
+    return read.ok() ? std::optional(*read) : std::nullopt;
+  }
   absl::Status WriteAt(ByteSpan bytes, FilePosition at) override {
     const std::lock_guard guard(disk_.mutex_);
     return Write("write", AsText(bytes), at);
@@ -115,6 +121,7 @@ class SimulatedDisk::OpenFile final : public File {
 
   SimulatedDisk& disk_;
   std::shared_ptr<DiskNode> node_;
+  uint32_t cached_reads_ = 0;
   std::filesystem::path path_;
   uint64_t lost_before_;
 };

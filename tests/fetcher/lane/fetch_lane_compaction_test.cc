@@ -69,6 +69,8 @@ TEST_F(LaneCompactionTest, Log162_ACompactedCopyIsFetchedMeanwhileAndPublishesHo
 TEST_F(LaneCompactionTest, Log162_WhatCannotBePlannedIsToldAndThePartitionIsFetchedOn) {
   log_config_.cleanup_compact = true;
   FillSegments();
+  logs_.erase(kP0);  // a log that has written its segments knows that they have no transaction index
+  ASSERT_TRUE(RunToEnd(Log(kP0).Flush(queue_)).ok());
   const std::filesystem::path transaction_index = Log(kP0).directory() / "00000000000000000000.txnindex";
   std::ofstream(transaction_index) << std::string(34, 'x');  // one entry, of a version that is not known
   StartWith({kP0});

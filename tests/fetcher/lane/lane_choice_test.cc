@@ -50,6 +50,15 @@ TEST(LaneFor, SporadicRecordsLeaveAPartitionIdleUnlessItIsBehind) {
   EXPECT_EQ(LaneFor(LaneKind::kIdle, seen), LaneKind::kTail);
 }
 
+TEST(LaneFor, AReplicaWithoutLagLeavesBulkDespiteLargeResponses) {
+  LaneEvidence seen{.response_bytes = 1 << 20, .asked_bytes = 1 << 20};
+  EXPECT_EQ(LaneFor(LaneKind::kBulk, seen), LaneKind::kBulk);
+  seen.is_replica = true;
+  EXPECT_EQ(LaneFor(LaneKind::kBulk, seen), LaneKind::kTail);
+  seen.lag = 1;
+  EXPECT_EQ(LaneFor(LaneKind::kBulk, seen), LaneKind::kBulk);
+}
+
 TEST(LimitsOf, OnlyBulkAsksForAllThatIsConfigured) {
   const FetcherConfig config;
   const LaneLimits bulk = LimitsOf(LaneKind::kBulk, config);

@@ -133,7 +133,7 @@ TEST_F(LaneGroupTest, Log96_FlushMsHoldsWithoutALaterWrite) {
   RunUntil([&] { return Log(kP0).recovery_point() == Offset{3}; });
 }
 
-TEST_F(LaneGroupTest, AReplicaAcknowledgesWithoutWaitingForTheTailsPoll) {
+TEST_F(LaneGroupTest, APartitionThatWakesMissesNoFetch) {
   config_.replica_id = BrokerId{2};
   StartWith({kP0, kP1});
   Serve(LaneKind::kIdle, News(kP0, 3));
@@ -141,10 +141,22 @@ TEST_F(LaneGroupTest, AReplicaAcknowledgesWithoutWaitingForTheTailsPoll) {
   Serve(LaneKind::kIdle, News(kP1, 2));
   RunUntil([&] { return End(kP1) == 2 && Leader(LaneKind::kIdle).waiting(); });
   EXPECT_EQ(Leader(LaneKind::kIdle).Asked(kP1)->fetch_offset, Offset{2});
-  EXPECT_EQ(Leader(LaneKind::kIdle).fetches.back().request.max_wait_ms, 0);
-  Serve(LaneKind::kIdle, {});
+
+  // The tail lane's poll goes on, so the idle lane fetches and acknowledges the next records too.
+  Serve(LaneKind::kIdle, News(kP1, 1));
+  RunUntil([&] { return End(kP1) == 3 && Leader(LaneKind::kIdle).waiting(); });
+  EXPECT_EQ(Leader(LaneKind::kIdle).Asked(kP1)->fetch_offset, Offset{3});
+
   Serve(LaneKind::kTail, {});
+  ASSERT_TRUE(Leader(LaneKind::kTail).Asked(kP1)) << "its next request has the partition";
+  EXPECT_EQ(Leader(LaneKind::kTail).Asked(kP1)->fetch_offset, Offset{3});
+
+  // Both polls bring the next records. Only the lane that has the partition writes them.
+  Serve(LaneKind::kIdle, News(kP1, 2));
   RunUntilIn(LaneKind::kTail, kP1);
+  EXPECT_EQ(End(kP1), 3);
+  Serve(LaneKind::kTail, News(kP1, 2));
+  RunUntil([&] { return End(kP1) == 5; });
 }
 
 TEST_F(LaneGroupTest, OneThatIsQuietForASecondIsIdleAgain) {
@@ -160,24 +172,21 @@ TEST_F(LaneGroupTest, OneThatIsQuietForASecondIsIdleAgain) {
   RunUntilIn(LaneKind::kTail, kP0);
   const size_t idle_fetches = Leader(LaneKind::kIdle).fetches.size();
   Serve(LaneKind::kIdle, {});
-  EXPECT_EQ(Leader(LaneKind::kIdle).fetches.size(), idle_fetches) << "the next one waits for it";
   Serve(LaneKind::kTail, {});
   RunUntilIn(LaneKind::kIdle, kP0);
   EXPECT_EQ(Leader(LaneKind::kIdle).fetches.size(), idle_fetches + 1);
 }
 
-TEST_F(LaneGroupTest, TheIdleLaneWaitsForQuietOnesForAMomentOnly) {
+TEST_F(LaneGroupTest, TheIdleLaneTakesQuietOnesWithoutWaitingForTheTail) {
   StartWith({kP0, kP1});
   Serve(LaneKind::kIdle, News(kP0, 3));
   RunUntilIn(LaneKind::kTail, kP0);
   clock_.Advance(kQuietAfter);
   Serve(LaneKind::kIdle, {});
-  EXPECT_FALSE(Leader(LaneKind::kIdle).waiting());
-  clock_.Advance(kArrivalsWithin);
-  RunUntil([&] { return Leader(LaneKind::kIdle).waiting(); });
-  // The long poll has begun. A partition transferred now would not be fetched until it ends, so kP0 stays.
+  EXPECT_TRUE(Leader(LaneKind::kIdle).waiting());
+  EXPECT_TRUE(Leader(LaneKind::kIdle).Asked(kP0));
   Serve(LaneKind::kTail, {});
-  RunUntilIn(LaneKind::kTail, kP0);
+  RunUntilIn(LaneKind::kIdle, kP0);
 }
 
 TEST_F(LaneGroupTest, WithNothingIdleQuietOnesLeaveAtOnce) {
@@ -269,7 +278,7 @@ TEST_F(LaneGroupTest, OneThatIsBehindIsFetchedInBulkUntilItHasCaughtUp) {
   EXPECT_EQ(Leader(LaneKind::kTail).Asked(kP0)->fetch_offset, Offset{5});
 }
 
-// INV-22: what is under way in one lane is never asked for in another.
+// INV-22: only the lane that has a partition asks for it.
 TEST_F(LaneGroupTest, Inv22_APartitionLeavesBetweenTwoFetches) {
   StartWith({kP0, kP1});
   // The next fetch leaves before the records are written: it must be without the partition that is about to leave.

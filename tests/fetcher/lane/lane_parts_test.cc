@@ -24,7 +24,6 @@ class OneIdleSibling final : public SiblingLanes {
  public:
   void TransferPartition(std::unique_ptr<FollowedPartition>) override {}
   bool IdleIsFetching() override { return is_fetching; }
-  bool HasQuietPartitions() override { return false; }
   bool OfferLogCleaner(LaneKind) override { return false; }
   void OnFlushEnded(const TopicPartition&, const PartitionLog*, const absl::Status&) override {}
 
@@ -121,10 +120,10 @@ TEST_F(LanePartsTest, QuietPartitionsBecomeIdleOnceTheIdleLaneCanFetchThem) {
   clock_.Advance(kQuietAfter);
   transfers_.ChooseLane(busy, {.lag = 0, .response_bytes = 100, .asked_bytes = 1 << 20});
   sibling_.is_fetching = true;
-  transfers_.OnResponseProcessed();
+  transfers_.MarkWaitingAsLeaving();
   EXPECT_THAT(transfers_.TakeLeaving(), IsEmpty()) << "nobody would fetch it until the long poll ends";
   sibling_.is_fetching = false;
-  transfers_.OnResponseProcessed();
+  transfers_.MarkWaitingAsLeaving();
   EXPECT_THAT(transfers_.TakeLeaving(), ElementsAre(&quiet));
   EXPECT_EQ(quiet.lane, LaneKind::kIdle);
 }

@@ -87,5 +87,66 @@ TEST_F(LaneWriterTest, Ft37_ABatchBelowTheLogEndBeginsTheLogAgain) {
   EXPECT_EQ(log_->log_end_offset(), Offset{15});
 }
 
+class LaneWriterModeTest : public LaneWriterTest {
+ protected:
+  void SetUp() override {
+    const auto probe = SystemFileIo().Open(directory_.path() / "probe", OpenMode::kCreateNew);
+    if (!probe.value()->PrepareDirect()) GTEST_SKIP() << "this file system has no direct writes";
+  }
+
+  bool WritesDirect(LaneKind lane, bool is_behind, size_t bytes = kUncachedBytesMin) {
+    const Offset end = log_->log_end_offset();
+    const std::vector<std::byte> batch = MakeBatch({.base_offset = end.value, .value_bytes = bytes});
+    FetchedRecords fetched = Fetched(batch);
+    fetched.leader_high_watermark = is_behind ? end + offsets_behind_ : end;
+
+    const int before = queue_.direct_writes;
+    LaneWriter writer(lane, queue_, config_, nullptr);
+    EXPECT_TRUE(RunToEnd(writer.Finish(fetched, writer.Begin(fetched))).status.ok());
+    EXPECT_EQ(log_->log_end_offset(), end + 1);
+    return queue_.direct_writes > before;
+  }
+
+  int64_t offsets_behind_ = 1'000;
+};
+
+TEST_F(LaneWriterModeTest, LargeWritesAreDirectUnlessALeaderWaits) {
+  for (const WriteMode mode : {WriteMode::kBuffered, WriteMode::kUncached, WriteMode::kAuto, WriteMode::kDirect}) {
+    LogConfig config = KeepsAll();
+    config.write_mode = mode;
+    log_->Configure(config);
+    for (const bool is_replica : {false, true}) {
+      config_.replica_id = BrokerId{is_replica ? 2 : -1};
+      for (const LaneKind lane : {LaneKind::kIdle, LaneKind::kTail, LaneKind::kBulk}) {
+        for (const bool is_behind : {false, true}) {
+          const bool catches_up = lane == LaneKind::kBulk && is_behind;
+          const bool is_direct = mode == WriteMode::kAuto ? !is_replica || catches_up : mode == WriteMode::kDirect;
+          EXPECT_EQ(WritesDirect(lane, is_behind), is_direct)
+              << "mode " << static_cast<int>(mode) << ", replica " << is_replica << ", " << LaneName(lane)
+              << ", behind " << is_behind;
+        }
+      }
+    }
+  }
+}
+
+TEST_F(LaneWriterModeTest, TheLast32MibOfAReplicasCatchUpAreCached) {
+  config_.replica_id = BrokerId{2};
+  offsets_behind_ = 130;  // of 256 KiB each
+  EXPECT_TRUE(WritesDirect(LaneKind::kBulk, /*is_behind=*/true));
+  offsets_behind_ = 120;
+  EXPECT_FALSE(WritesDirect(LaneKind::kBulk, /*is_behind=*/true));
+}
+
+TEST_F(LaneWriterModeTest, AReplicasFirstWriteInSyncIsNotDirect) {
+  config_.replica_id = BrokerId{2};
+  for (const LaneKind lane : {LaneKind::kIdle, LaneKind::kTail, LaneKind::kBulk}) {
+    for (const size_t bytes : {size_t{10}, kUncachedBytesMin}) {
+      EXPECT_TRUE(WritesDirect(LaneKind::kBulk, /*is_behind=*/true));
+      EXPECT_FALSE(WritesDirect(lane, /*is_behind=*/false, bytes)) << LaneName(lane) << ", " << bytes << " bytes";
+    }
+  }
+}
+
 }  // namespace
 }  // namespace slipstream

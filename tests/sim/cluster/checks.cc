@@ -5,9 +5,28 @@
 #include <set>
 
 #include "log/batch_header_reader.h"
+#include "log/segment_name.h"
+#include "log/status.h"
 #include "tests/sim/cluster/process.h"
 
 namespace slipstream::cluster {
+namespace {
+
+// Returns the batch at `offset` straight from its file, for a log that waits for the disk and cannot be read meanwhile.
+absl::StatusOr<LogSlice> ReadPastTheLog(const PartitionLog& log, FileIo& disk, Offset offset) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.List(log.directory(), /*directories=*/false));
+  std::string segment;
+  for (const std::string& name : names)
+    if (name.ends_with(".log") && OffsetFromFileName(name) <= offset) segment = name;
+
+  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, disk.Open(log.directory() / segment, OpenMode::kRead));
+  SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  for (BatchHeaderReader reader(*file, FilePosition{0}, FilePosition{size}); reader.Next().value_or(false);)
+    if (reader.header().last_offset() >= offset) return LogSlice{file, reader.position(), reader.size_bytes()};
+  return LogSlice{};
+}
+
+}  // namespace
 
 std::string Batch::ToString() const {
   return absl::StrCat("batch at offset ", base.value, ", epoch ", epoch.value, ", CRC ", crc);
@@ -38,11 +57,12 @@ void Checks::Look(int32_t node, Process& process, SimulatedDisk& disk) {
                        (!leads_in || *leads_in == copy.led);
     if (still) continue;
     const SimulatedDisk::Uncounted uncounted(disk);
-    Look(node, partition, *log, leads_in);
+    Look(node, partition, *log, disk, leads_in);
   }
 }
 
-void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, std::optional<LeaderEpoch> leads_in) {
+void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, FileIo& disk,
+                  std::optional<LeaderEpoch> leads_in) {
   Copy& copy = CopyOf(partition, node);
   if (log.log_start_offset() != Offset{0})
     Report("INV-01", partition, "node ", node, "'s log starts at ", log.log_start_offset().value,
@@ -51,7 +71,7 @@ void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, std::optio
   if (leads_in && *leads_in > copy.led) BeginToLead(partition, node, *leads_in);
   if (leads_in && log.epochs().latest_epoch() < leads_in)
     Report("LF-02", partition, "node ", node, " leads in epoch ", leads_in->value, " without noting where it starts");
-  if (log.log_end_offset() > copy.end) ReadNew(partition, node, log, leads_in.has_value());
+  if (log.log_end_offset() > copy.end) ReadNew(partition, node, log, disk, leads_in.has_value());
   if (copy.outdated) {
     const Truth& truth = truths_[static_cast<size_t>(partition)];
     const Offset committed = truth.committed.empty() ? Offset{0} : truth.committed.back().next;
@@ -104,12 +124,13 @@ void Checks::Truncate(int32_t partition, int32_t node, Offset end) {
   copy.below_high_watermark = std::min(copy.below_high_watermark, copy.batches.size());
 }
 
-void Checks::ReadNew(int32_t partition, int32_t node, PartitionLog& log, bool leads) {
+void Checks::ReadNew(int32_t partition, int32_t node, PartitionLog& log, FileIo& disk, bool leads) {
   Truth& truth = truths_[static_cast<size_t>(partition)];
   Copy& copy = CopyOf(partition, node);
   while (copy.end < log.log_end_offset()) {
     const absl::StatusOr<LogSlice> slice =
-        log.Read(copy.end, log.log_end_offset(), std::numeric_limits<uint32_t>::max());
+        log.has_paused_work() ? ReadPastTheLog(log, disk, copy.end)
+                              : log.Read(copy.end, log.log_end_offset(), std::numeric_limits<uint32_t>::max());
     if (!slice.ok() || slice->bytes == 0)
       return Report("INV-02", partition, "node ", node, " cannot read offset ", copy.end.value,
                     " of its log: ", slice.status().message());
@@ -228,10 +249,10 @@ void Checks::OnStarted(int32_t node, Process& process, SimulatedDisk& disk, bool
             .led_on_disk = copy.led_on_disk,
             .led_before_deletion = copy.led_before_deletion};
     PartitionLog* const log = process.logs().Find({kTopic, partition});
-    if (log != nullptr) ReadNew(partition, node, *log, /*leads=*/false);
+    if (log != nullptr) ReadNew(partition, node, *log, disk, /*leads=*/false);
     copy.lost_power = lost_before || (lost_power && copy.end < end_before);
     if (log == nullptr) continue;
-    Look(node, partition, *log, std::nullopt);
+    Look(node, partition, *log, disk, std::nullopt);
   }
 }
 

@@ -102,10 +102,10 @@ class Checks {
     std::set<LeaderEpoch> without_complete;            // in which the controller knew of no complete replica
   };
 
-  void Look(int32_t node, int32_t partition, PartitionLog& log, std::optional<LeaderEpoch> leads_in);
+  void Look(int32_t node, int32_t partition, PartitionLog& log, FileIo& disk, std::optional<LeaderEpoch> leads_in);
   void OnDeleted(int32_t partition, int32_t node);
   void Truncate(int32_t partition, int32_t node, Offset end);
-  void ReadNew(int32_t partition, int32_t node, PartitionLog& log, bool leads);
+  void ReadNew(int32_t partition, int32_t node, PartitionLog& log, FileIo& disk, bool leads);
   void BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch);
   void RaiseHighWatermark(int32_t partition, int32_t node, Offset to, std::optional<LeaderEpoch> leads_in);
   void CheckIsr(int32_t partition);

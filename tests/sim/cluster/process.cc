@@ -47,6 +47,7 @@ absl::Status Process::Open(const std::string& log_dir) {
                       .logs = {},
                       .compaction = {},
                       .checkpoint_interval = world_.options.checkpoint_every};
+  config.recent_bytes_max = world_.random.Chance({1, 3}) ? 2 << 10 : 64 << 10;  // the small ring is soon overwritten
   config.logs.log_dirs = {log_dir};
   config.logs.log = disk_options_.Log();
   config.logs.num_recovery_threads = config.logs.num_sync_threads = 1;

@@ -1,0 +1,187 @@
+#include "broker/requests/produce_appends.h"
+
+#include <boost/asio/co_spawn.hpp>
+
+#include <exception>
+#include <utility>
+
+#include "broker/requests/api_error.h"
+#include "log/async_event.h"
+
+namespace slipstream {
+namespace {
+
+// Returns kNone if the batch can be appended as far as transactions are concerned.
+KafkaError CheckTransaction(const HostedPartition& partition, const RecordBatchView& batch,
+                            std::optional<uint64_t> ticket, bool is_added_by_leader) {
+  if (batch.producer_id() < 0) return KafkaError::kNone;
+  const ProducerState* const known = partition.log.producers().Find(batch.producer_id());
+  if (IsInTransaction(known, batch.producer_epoch()))
+    return batch.is_transactional() ? KafkaError::kNone : KafkaError::kInvalidTxnState;
+  if (!batch.is_transactional()) return KafkaError::kNone;
+  // This batch has overtaken one that the client will send again. CheckSequence sees that only of a known producer.
+  if (is_added_by_leader && known == nullptr && batch.base_sequence() != 0)
+    return KafkaError::kOutOfOrderSequenceNumber;
+  // Without a ticket the transaction was open when the request came, and has ended since: the coordinator must say what
+  // that means for these records.
+  return ticket ? partition.beginning.MayBegin(batch, *ticket) : KafkaError::kNotEnoughReplicas;
+}
+
+}  // namespace
+
+void ProduceHandler::BatchWrite::Settle() const {
+  if (!IsReplicated() && partition->leaving)
+    SetError(*answer, KafkaError::kNotLeaderOrFollower);
+  else if (!IsReplicated())
+    SetError(*answer, KafkaError::kRequestTimedOut, "too few replicas have the records yet");
+  else if (!partition->replicas.HasEnough(partition->min_isr))
+    SetError(*answer, KafkaError::kNotEnoughReplicasAfterAppend);
+}
+
+ProduceHandler::Appends::Appends(ProduceHandler& handler, const ProduceRequest& request, const ProduceDemands& demands,
+                                 const asio::any_io_executor& executor)
+    : handler_(handler), demands_(demands), executor_(executor), timeout_(request.timeout_ms) {
+  size_t batches = 0;
+  for (const TopicProduceData& data : request.topic_data) batches += data.partition_data.size();
+  writes_.reserve(batches);
+}
+
+void ProduceHandler::Appends::Add(BatchWrite write) {
+  BatchWrite& added = writes_.emplace_back(std::move(write));
+  if (!waiting_partitions_.contains(added.partition) && AppendNow(added)) return;
+
+  waiting_.push_back(writes_.size() - 1);
+  waiting_partitions_.insert(added.partition);
+}
+
+asio::awaitable<void> ProduceHandler::Appends::WriteAll() {
+  // A single batch asks for its turn before this suspends, as ProduceDemands::on_checked promises.
+  if (waiting_.size() == 1) co_await Append(writes_[waiting_.front()]);
+  if (waiting_.size() > 1) co_await AppendTogether();
+  waiting_.clear();
+  waiting_partitions_.clear();
+}
+
+asio::awaitable<void> ProduceHandler::Appends::Finish(WaitingClient& client) {
+  if (!waiting_.empty()) co_await WriteAll();
+
+  for (BatchWrite& write : writes_) {
+    if (write.flush == nullptr) continue;
+    const absl::Status flushed = co_await write.flush->Wait();
+    if (flushed.ok()) continue;
+    SetError(*write.answer, KafkaError::kKafkaStorageError, flushed.message());
+    write.use.reset();
+  }
+
+  std::erase_if(writes_, [](const BatchWrite& write) { return write.use == nullptr; });
+  if (!writes_.empty()) co_await WaitForHighWatermark(writes_, timeout_, handler_.delayed_, client);
+}
+
+asio::awaitable<void> ProduceHandler::Appends::AppendTogether() {
+  AsyncEvent all_ended(executor_);
+  size_t running = waiting_.size();
+  std::exception_ptr thrown;
+  for (const size_t place : waiting_) {
+    asio::co_spawn(executor_, Append(writes_[place]), [&](const std::exception_ptr& error) {
+      if (error) thrown = error;
+      if (--running == 0) all_ended.NotifyAll();
+    });
+  }
+
+  while (running > 0) co_await all_ended.Wait();
+  if (thrown) std::rethrow_exception(thrown);
+}
+
+bool ProduceHandler::Appends::AppendNow(BatchWrite& write) {
+  HostedPartition& partition = *write.partition;
+  if (!partition.append_turn.is_free()) return false;
+
+  const RecordBatchView batch(write.batch);
+  absl::StatusOr<SequenceVerdict> sequence = SequenceVerdict{};
+  const auto check = [&] { sequence = CheckSequence(partition.log, batch); };
+  if (batch.producer_id() >= 0 && !partition.log.TryToRead(check)) return false;
+
+  if (Admit(write, sequence)) {
+    const auto appended = partition.log.AppendAsLeaderNow(handler_.queue_, write.batch, partition.leader_epoch);
+    if (!appended) return false;
+    OnAppended(write, *appended);
+  }
+  EndAppend(write);
+  return true;
+}
+
+asio::awaitable<void> ProduceHandler::Appends::Append(BatchWrite& write) {
+  HostedPartition& partition = *write.partition;
+  co_await partition.append_turn.Take();
+  const TurnRelease release(partition.append_turn);
+
+  const RecordBatchView batch(write.batch);
+  absl::StatusOr<SequenceVerdict> sequence = SequenceVerdict{};
+  const auto check = [&] { sequence = CheckSequence(partition.log, batch); };
+  if (batch.producer_id() >= 0) co_await partition.log.ReadFiles(handler_.queue_, check);
+
+  if (Admit(write, sequence)) {
+    const absl::StatusOr<Offset> appended =
+        co_await partition.log.AppendAsLeader(handler_.queue_, write.batch, partition.leader_epoch, Crcs::kChecked);
+    OnAppended(write, appended);
+  }
+  EndAppend(write);
+}
+
+bool ProduceHandler::Appends::Admit(BatchWrite& write, const absl::StatusOr<SequenceVerdict>& sequence) {
+  const HostedPartition& partition = *write.partition;
+  PartitionProduceResponse& answer = *write.answer;
+  const RecordBatchView batch(write.batch);
+  if (partition.leaving) {
+    const TopicPartition& name = partition.log.partition();
+    SetError(answer, handler_.catalog_.ErrorOfAbsent(name.topic, {}, name.partition));
+  } else if (const KafkaError fenced = partition.CheckEpoch(demands_.leader_epoch); fenced != KafkaError::kNone) {
+    SetError(answer, fenced);
+  } else if (!sequence.ok()) {
+    SetError(answer, KafkaError::kKafkaStorageError, sequence.status().message());
+  } else if (sequence->error != KafkaError::kNone) {
+    SetError(answer, sequence->error);
+  } else if (sequence->duplicate_of) {
+    answer.log_append_time_ms = batch.max_timestamp();  // with which Kafka tells that it had the batch already
+    OnInLog(write, *sequence->duplicate_of);            // the first copy may still wait for its fsync
+  } else {
+    const KafkaError error =
+        CheckTransaction(partition, batch, write.beginning.ticket, write.beginning.is_added_by_leader);
+    if (error == KafkaError::kNone) return true;
+    SetError(answer, error);
+    if (error == KafkaError::kNotEnoughReplicas)
+      answer.error_message = "the transaction has ended since the batch came";
+  }
+  return false;
+}
+
+void ProduceHandler::Appends::OnAppended(BatchWrite& write, const absl::StatusOr<Offset>& appended) {
+  if (!appended.ok()) {
+    const bool above_segment_bytes = absl::IsInvalidArgument(appended.status());
+    SetError(*write.answer, above_segment_bytes ? KafkaError::kRecordListTooLarge : KafkaError::kKafkaStorageError,
+             appended.status().message());
+    return;
+  }
+
+  if (write.beginning.ticket) write.partition->beginning.Leave(RecordBatchView(write.batch).producer_id());
+  OnInLog(write, *appended);  // first: a flush holds the high watermark back
+  write.partition->OnBatchesAppended(write.batch);
+}
+
+void ProduceHandler::Appends::OnInLog(BatchWrite& write, Offset base_offset) {
+  write.answer->base_offset = base_offset;
+  write.end = base_offset + RecordBatchView(write.batch).last_offset_delta() + 1;
+
+  LedFlushes& flushes = handler_.flushes_;
+  write.flush = demands_.flush ? flushes.FlushNow(*write.partition, write.end, executor_)
+                               : flushes.FlushFor(*write.partition, write.end, executor_);
+}
+
+void ProduceHandler::Appends::EndAppend(BatchWrite& write) {
+  write.answer->log_start_offset = write.partition->log.log_start_offset();
+  write.recompressed = std::vector<std::byte>();
+  const bool is_refused = write.answer->error_code != KafkaError::kNone;
+  if (is_refused || !write.awaits_replicas || write.IsReplicated()) write.use.reset();
+}
+
+}  // namespace slipstream

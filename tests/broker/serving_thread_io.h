@@ -1,0 +1,89 @@
+// The machine's file system. Fails the test when the thread that has made it makes a call that may wait for the disk.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <thread>
+
+#include "tests/support/wrapped_file.h"
+
+namespace slipstream {
+
+class ServingThreadIo final : public FileIo {
+ public:
+  bool is_armed = false;
+  bool is_cached = true;  // false: each read needs the disk
+
+  absl::StatusOr<std::unique_ptr<File>> Open(const std::filesystem::path& path, OpenMode mode) override {
+    absl::StatusOr<std::unique_ptr<File>> file = Disk("Open", path).Open(path, mode);
+    if (!file.ok()) return file;
+    return std::make_unique<CheckedFile>(*this, *std::move(file));
+  }
+  bool Exists(const std::filesystem::path& path) override { return Disk("Exists", path).Exists(path); }
+  absl::StatusOr<std::vector<std::string>> List(const std::filesystem::path& path, bool directories) override {
+    return Disk("List", path).List(path, directories);
+  }
+  absl::Status CreateDirectories(const std::filesystem::path& path) override {
+    return Disk("CreateDirectories", path).CreateDirectories(path);
+  }
+  absl::Status Rename(const std::filesystem::path& from, const std::filesystem::path& to) override {
+    return Disk("Rename", from).Rename(from, to);
+  }
+  absl::Status Remove(const std::filesystem::path& path) override { return Disk("Remove", path).Remove(path); }
+  absl::Status RemoveTree(const std::filesystem::path& path) override {
+    return Disk("RemoveTree", path).RemoveTree(path);
+  }
+
+ private:
+  class CheckedFile final : public WrappedFile {
+   public:
+    CheckedFile(const ServingThreadIo& io, std::unique_ptr<File> file) : WrappedFile(std::move(file)), io_(io) {}
+
+    // The test decides what is cached, so that all file systems behave the same.
+    std::optional<size_t> ReadCachedAt(std::span<std::byte> into, FilePosition at) override {
+      if (!io_.is_cached) return std::nullopt;
+      return WrappedFile::ReadAt(into, at).value();
+    }
+    absl::StatusOr<size_t> ReadAt(std::span<std::byte> into, FilePosition at) override {
+      io_.Check("ReadAt", path());
+      return WrappedFile::ReadAt(into, at);
+    }
+    absl::Status Cache(FilePosition at, uint64_t bytes) override {
+      io_.Check("Cache", path());
+      return WrappedFile::Cache(at, bytes);
+    }
+    absl::Status Truncate(uint64_t size) override {
+      io_.Check("Truncate", path());
+      return WrappedFile::Truncate(size);
+    }
+    absl::Status Allocate(uint64_t size) override {
+      io_.Check("Allocate", path());
+      return WrappedFile::Allocate(size);
+    }
+    absl::Status Sync() override {
+      io_.Check("Sync", path());
+      return absl::OkStatus();
+    }
+    // Neither sync is forwarded: this one would wait for the files of all other tests.
+    absl::Status SyncFileSystem() override {
+      io_.Check("SyncFileSystem", path());
+      return absl::OkStatus();
+    }
+
+   private:
+    const ServingThreadIo& io_;
+  };
+
+  void Check(const char* call, const std::filesystem::path& path) const {
+    if (std::this_thread::get_id() == serving_ && is_armed)
+      ADD_FAILURE() << "the serving thread calls " << call << " for " << path;
+  }
+  FileIo& Disk(const char* call, const std::filesystem::path& path) const {
+    Check(call, path);
+    return SystemFileIo();
+  }
+
+  const std::thread::id serving_ = std::this_thread::get_id();
+};
+
+}  // namespace slipstream

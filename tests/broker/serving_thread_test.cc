@@ -1,0 +1,264 @@
+// A thread that serves clients never waits for a disk, whatever is asked and in whatever state the files are.
+#include <absl/strings/str_cat.h>
+#include <gmock/gmock.h>
+
+#include "session/wire/messages/alter_configs.h"
+#include "session/wire/messages/api_versions.h"
+#include "session/wire/messages/create_partitions.h"
+#include "session/wire/messages/delete_records.h"
+#include "session/wire/messages/delete_topics.h"
+#include "session/wire/messages/describe_cluster.h"
+#include "session/wire/messages/describe_configs.h"
+#include "session/wire/messages/describe_log_dirs.h"
+#include "session/wire/messages/describe_producers.h"
+#include "session/wire/messages/describe_topic_partitions.h"
+#include "session/wire/messages/find_coordinator.h"
+#include "session/wire/messages/init_producer_id.h"
+#include "session/wire/messages/list_config_resources.h"
+#include "session/wire/messages/list_offsets.h"
+#include "session/wire/messages/metadata.h"
+#include "session/wire/messages/offset_for_leader_epoch.h"
+#include "tests/broker/serving_thread_fixture.h"
+#include "tests/support/failing_queue.h"
+
+namespace slipstream {
+namespace {
+
+constexpr ServingBroker::State kServingStates[] = {ServingBroker::State::kWarm, ServingBroker::State::kClosed,
+                                                   ServingBroker::State::kRestarted};
+
+// Each act begins with what ServingBroker::Prepare leaves.
+struct ServingAct {
+  const char* name;
+  ApiKey sends;
+  void (*run)(ServingBroker&);
+
+  friend std::ostream& operator<<(std::ostream& out, const ServingAct& act) { return out << act.name; }
+};
+
+const ServingAct kServingActs[] = {
+    {"ProduceSmall", ApiKey::kProduce,
+     [](ServingBroker& b) {
+       b.Produce({{0, b.Keyed()}}, {5});
+     }},
+    {"ProduceLarge", ApiKey::kProduce,
+     [](ServingBroker& b) {
+       b.Produce({{0, b.Keyed(b.kLargeBytes)}}, {5});
+     }},
+    {"ProduceAndRoll", ApiKey::kProduce,
+     [](ServingBroker& b) {
+       b.Produce({{0, b.Keyed(10, b.kRollMs)}}, {5});
+       EXPECT_EQ(b.Hosted().log.segment_count(), 3u);
+     }},
+    {"ProduceToSeveral", ApiKey::kProduce,
+     [](ServingBroker& b) {
+       b.Produce({{0, b.Keyed(b.kLargeBytes)}, {1, b.Keyed()}, {2, b.Keyed(10, b.kRollMs)}}, {5, 5, 5});
+     }},
+    {"ProduceAndFlush", ApiKey::kProduce,
+     [](ServingBroker& b) {
+       b.Set("flush.messages", "1");
+       b.Produce({{0, b.Keyed()}}, {5});
+       EXPECT_EQ(b.Hosted().log.recovery_point(), Offset{6});
+     }},
+    {"ProduceIdempotent", ApiKey::kProduce,
+     [](ServingBroker& b) {
+       b.Produce({{0, b.Idempotent(0)}, {1, b.Idempotent(1)}, {1, b.Idempotent(0)}}, {2, 5, 2});
+     }},
+    {"FetchOld", ApiKey::kFetch,
+     [](ServingBroker& b) { EXPECT_EQ(b.Fetch({Ask(1)}).at(0).records.size(), b.Keyed().size()); }},
+    {"FetchCommitted", ApiKey::kFetch,
+     [](ServingBroker& b) { EXPECT_EQ(b.Fetch({Ask(3)}, true).at(0).aborted_transactions.value().size(), 1u); }},
+    {"ListOffsetsByTime", ApiKey::kListOffsets,
+     [](ServingBroker& b) {
+       ListOffsetsRequest request;
+       request.topics.push_back({"t", {{.timestamp = Timestamp{b.now + 1 - b.kRollMs}}}});
+       EXPECT_EQ(b.Call(request).topics.at(0).partitions.at(0).offset, Offset{1});
+     }},
+    {"DeleteRecords", ApiKey::kDeleteRecords,
+     [](ServingBroker& b) {
+       DeleteRecordsRequest request;
+       request.topics.push_back({"t", {{.offset = Offset{3}}}});
+       EXPECT_EQ(b.Call(request).topics.at(0).partitions.at(0).low_watermark, Offset{3});
+     }},
+    {"CreateFew", ApiKey::kCreateTopics, [](ServingBroker& b) { b.Create("few", 2); }},
+    {"CreateMany", ApiKey::kCreateTopics, [](ServingBroker& b) { b.Create("many", 64); }},
+    {"CreatePartitions", ApiKey::kCreatePartitions,
+     [](ServingBroker& b) {
+       const CreatePartitionsRequest request{.topics = {{.name = "t", .count = 5}}, .timeout_ms = 60'000};
+       EXPECT_EQ(b.Call(request).results.at(0).error_code, KafkaError::kNone);
+       b.Produce({{4, b.Keyed()}}, {0});
+     }},
+    {"DeleteTopics", ApiKey::kDeleteTopics,
+     [](ServingBroker& b) {
+       const DeleteTopicsRequest request{.topic_names = {"t"}, .timeout_ms = 60'000};
+       EXPECT_EQ(b.Call(request).responses.at(0).error_code, KafkaError::kNone);
+     }},
+    {"AlterConfigs", ApiKey::kAlterConfigs,
+     [](ServingBroker& b) {
+       AlterConfigsRequest request;
+       request.resources.push_back({ConfigResourceType::kTopic, "t", {{.name = "segment.ms", .value = "9000"}}});
+       EXPECT_EQ(b.Call(request).responses.at(0).error_code, KafkaError::kNone);
+     }},
+    {"DescribeLogDirs", ApiKey::kDescribeLogDirs,
+     [](ServingBroker& b) {
+       EXPECT_EQ(b.Call(DescribeLogDirsRequest()).results.at(0).topics.at(0).partitions.size(), 3u);
+     }},
+    {"OffsetCommit", ApiKey::kOffsetCommit, [](ServingBroker& b) { b.Commit(2); }},
+    {"OffsetFetch", ApiKey::kOffsetFetch,
+     [](ServingBroker& b) {
+       const OffsetFetchRequest request{.group_id = "g"};
+       EXPECT_EQ(b.Call(request, 7).topics.at(0).partitions.at(0).committed_offset, Offset{1});
+     }},
+    {"OffsetDelete", ApiKey::kOffsetDelete,
+     [](ServingBroker& b) {
+       const OffsetDeleteRequest request{.group_id = "g",
+                                         .topics = {{.name = "t", .partitions = {OffsetDeletePartition()}}}};
+       EXPECT_EQ(b.Call(request).topics.at(0).partitions.at(0).error_code, KafkaError::kNone);
+     }},
+    {"DeleteGroups", ApiKey::kDeleteGroups,
+     [](ServingBroker& b) {
+       EXPECT_EQ(b.Call(DeleteGroupsRequest{.groups = {"g"}}).results.at(0).error_code, KafkaError::kNone);
+     }},
+    {"Retention", ApiKey::kIncrementalAlterConfigs,
+     [](ServingBroker& b) {
+       b.Set("retention.ms", "1000");
+       for (const int64_t start : {2, 5}) {  // the active segment goes too
+         b.MaintainTwice();
+         EXPECT_EQ(b.Hosted().log.log_start_offset(), Offset{start});
+         b.clock.Advance(std::chrono::seconds(2));
+       }
+     }},
+    {"Compaction", ApiKey::kIncrementalAlterConfigs,
+     [](ServingBroker& b) {
+       b.Set("cleanup.policy", "compact");
+       b.MaintainTwice();  // only flushed segments are compacted
+       asio::co_spawn(b.io, b.broker->maintenance().Compact(), RethrowException{});
+       RunUntil(b.io, [&] {
+         b.clock.Advance(std::chrono::milliseconds(20));
+         return b.Hosted().log.first_dirty_offset() == Offset{2};
+       });
+       EXPECT_EQ(RecordBatchView(b.Fetch({Ask(0)}).at(0).records.bytes).base_offset(), Offset{1});
+     }},
+};
+
+class ServingActTest : public testing::TestWithParam<ServingAct> {};
+
+TEST_P(ServingActTest, SucceedsWithoutWaitingForTheDisk) {
+  for (const ServingBroker::State state : kServingStates) {
+    SCOPED_TRACE(absl::StrCat("state ", static_cast<int>(state)));
+    ServingBroker b;
+    b.Prepare(state);
+    GetParam().run(b);
+    EXPECT_TRUE(b.sent.contains(GetParam().sends));
+    b.MaintainTwice();  // flushes and removes what the act has left
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Acts, ServingActTest, testing::ValuesIn(kServingActs), testing::PrintToStringParamName());
+
+TEST(ServingThreadTest, EachServedApiIsSent) {
+  const std::tuple<MetadataRequest, OffsetForLeaderEpochRequest, DescribeProducersRequest, InitProducerIdRequest,
+                   DescribeClusterRequest, DescribeTopicPartitionsRequest, ListConfigResourcesRequest,
+                   DescribeConfigsRequest, FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
+                   LeaveGroupRequest, ListGroupsRequest, DescribeGroupsRequest>
+      without_act;
+  for (const ServingBroker::State state : kServingStates) {
+    ServingBroker b;
+    b.Prepare(state);
+    std::apply([&](const auto&... request) { (b.Call(request, request.kVersionMax), ...); }, without_act);
+    const ApiVersionsResponse served = b.Call(ApiVersionsRequest());
+    ASSERT_FALSE(served.api_keys.empty());
+
+    b.sent.insert({ApiKey::kSaslHandshake, ApiKey::kSaslAuthenticate});  // the server handles them itself
+    for (const ServingAct& act : kServingActs) b.sent.insert(act.sends);
+    for (const ApiVersion& api : served.api_keys)
+      EXPECT_TRUE(b.sent.contains(api.api_key)) << ApiKeyName(api.api_key) << " needs an act";
+  }
+}
+
+class UnaskedIsrDecider final : public IsrDecider {
+ public:
+  asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> AlterIsrs(std::vector<IsrProposal>) override {
+    co_return absl::UnavailableError("the test has no controller");
+  }
+};
+
+TEST(ServingThreadTest, ReplicasAreCreatedLedAndDeletedWithoutWaiting) {
+  for (const int32_t count : {2, 64}) {
+    SCOPED_TRACE(count);
+    ServingBroker b(/*is_member=*/true);
+    const BrokerId own = b.config.id;
+    UnaskedIsrDecider controller;
+    ReplicaManagerConfig config;
+    config.broker = own;
+    b.files.is_armed = false;
+    config.fences = *ReplicaFences::Open(b.broker->logs());
+    ReplicaManager replicas(b.io, config, b.broker->logs(), b.broker->catalog(), controller, [](const std::string&) {});
+    b.files.is_armed = true;
+    const std::vector<KafkaError> no_errors(static_cast<size_t>(count), KafkaError::kNone);
+
+    for (const int32_t epoch : {0, 1, 2}) {
+      if (epoch == 2) b.MaintainTwice(&replicas);  // closes the files
+      MetadataDelta election;
+      for (int32_t number = 0; number < count; ++number)
+        election.changed.push_back({{"t", number}, Uuid{7, 7}, {own}, {own}, own, LeaderEpoch{epoch}, epoch});
+      EXPECT_EQ(b.Await(replicas.Apply(election)).changed, no_errors);
+      EXPECT_EQ(b.Hosted(count - 1).leader_epoch, LeaderEpoch{epoch});
+      b.Produce({{0, b.Keyed()}}, {epoch});
+    }
+
+    MetadataDelta deletion;
+    for (int32_t number = 0; number < count; ++number)
+      deletion.stopped.push_back({.partition = {"t", number}, .delete_records = true});
+    EXPECT_EQ(b.Await(replicas.Apply(deletion)).stopped, no_errors);
+    EXPECT_FALSE(std::filesystem::exists(b.dir.path() / "t-0"));
+    b.MaintainTwice(&replicas);
+
+    b.Await(replicas.StopAll());
+    replicas.Close();
+    b.io.poll();
+  }
+}
+
+TEST(ServingThreadTest, AWaitingWriteHoldsUpOnlyItsOwnPartition) {
+  FailingQueue queue;
+  queue.set_write_now_bytes_max(kWriteNowBytesMax);
+  ServingBroker b(/*is_member=*/false, &queue);
+  b.Prepare(ServingBroker::State::kWarm);
+  AsyncEvent first_write(b.io.get_executor());
+  queue.write_gate = &first_write;
+  b.meanwhile = [&] {
+    for (const int32_t other : {1, 2})
+      RunUntil(b.io, [&] { return b.Hosted(other).log.log_end_offset() == Offset{6}; });
+    EXPECT_EQ(b.Hosted(0).log.log_end_offset(), Offset{5}) << "the small batch must not overtake the large one";
+    first_write.NotifyAll();
+  };
+
+  const std::vector<std::byte> large = b.Keyed(b.kLargeBytes);
+  b.Produce({{0, large}, {0, b.Keyed()}, {1, large}, {2, large}}, {5, 6, 5, 5});
+}
+
+TEST(ServingThreadTest, AColdFetchKeepsItsByteLimitAndOrder) {
+  for (const ServingBroker::State state : kServingStates) {
+    ServingBroker b;
+    b.Prepare(state);
+    const size_t batch = b.Keyed().size();
+    const std::vector<FetchPartition> asked = {Ask(0, 1 << 20, 2), Ask(0, 1 << 20, 0), Ask(0, 1 << 20, 1)};
+    for (const size_t limit : {3 * batch, size_t{1}, 2 * batch, 5 * batch, 9 * batch}) {
+      SCOPED_TRACE(absl::StrCat("state ", static_cast<int>(state), ", limit ", limit));
+      const std::vector<PartitionData> fetched = b.Fetch(asked, false, limit);
+      ASSERT_EQ(fetched.size(), asked.size());
+
+      size_t room = std::max(limit, batch);
+      for (size_t i = 0; i < asked.size(); ++i) {
+        const size_t expected = std::min(room, 2 * batch);  // the first segment has two batches
+        EXPECT_EQ(fetched[i].partition_index, asked[i].partition);
+        EXPECT_EQ(fetched[i].records.size(), expected);
+        room -= expected;
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace slipstream
