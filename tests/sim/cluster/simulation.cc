@@ -47,6 +47,11 @@ class ClusterSimulation {
     RunUntil(scheduler_.now() + options_.faults_last);
     faults_.Heal();
     RunUntil(scheduler_.now() + options_.request_timeout + kProducesOn);
+    // Faults may have left no time for a single record, and such a run would show little.
+    const Clock::TimePoint produces_until = scheduler_.now() + kHealsWithin;
+    while (!Failed() && checks_.committed() == 0 && scheduler_.now() < produces_until)
+      RunUntil(scheduler_.now() + Ms(100));
+
     for (const std::unique_ptr<Client>& client : clients_) client->Close();
     const Clock::TimePoint deadline = scheduler_.now() + kHealsWithin;
     while (!Failed() && !Unsettled().empty()) {
