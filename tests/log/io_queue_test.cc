@@ -125,7 +125,7 @@ TEST(ThreadedIoQueueTest, NoOperationOnAFileHoldsUpItsCaller) {
   io.before_remove = [&](const std::filesystem::path&) { return note(), absl::OkStatus(); };
   Noting file(*io.Open(dir.path() / "a", OpenMode::kCreateNew), note);
   ThreadedIoQueue queue;
-  const std::vector<std::byte> large(1 << 20);
+  const std::vector<std::byte> large((1 << 20) + 1);  // the caller copies up to 1 MiB into the page cache itself
   const auto all = [&]() -> asio::awaitable<absl::Status> {
     absl::Status done = co_await queue.Allocate(file, large.size());
     done.Update(co_await queue.Write(file, large, FilePosition{0}, WriteHint::kCached));
