@@ -124,7 +124,7 @@ class Cluster:
         wait_until(lambda: ids <= self._live_brokers(), f"the brokers {sorted(ids)} in the metadata")
 
         response = self._client.call_once(CREATE_TOPICS, array([string(name) + fields]) + int32(self._client.timeout_ms) + int8(0))
-        if errors_in(response) - {REQUEST_TIMED_OUT}:  # after a timeout the creation goes on
+        if errors_in(response) - {REQUEST_TIMED_OUT}:  # the controller still creates the topic after a timeout
             raise KafkaError(f"CreateTopics was refused: {response['topics']}")
 
     def _live_brokers(self) -> set[int]:
