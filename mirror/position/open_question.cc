@@ -86,7 +86,7 @@ std::string DescribeQuestion(const MirrorPosition& position, const TopicPartitio
   if (position.question == OpenQuestion::kNoPlace)
     return absl::StrCat(what, ". These records may be nowhere else: check that source and target are not swapped. ",
                         "Only if they are copies, --start-at '", source.topic,
-                        "=beginning' appends the source's records, ", "in a compacted topic with --confirm-direction ",
+                        "=beginning' appends the source's records, in a compacted topic with --confirm-direction ",
                         source.topic, ": see ", kTroubleshooting);
   const char* const unless_moved =
       position.question == OpenQuestion::kOthersWrote ? "After a failover, exchange source and target; otherwise " : "";

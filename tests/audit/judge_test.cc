@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "audit/audit_watch.h"
-
 #include "audit/compacted_copy.h"
 
 namespace slipstream {

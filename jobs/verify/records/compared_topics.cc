@@ -31,7 +31,7 @@ asio::awaitable<void> AskCleanupPolicies(Admin& cluster, std::vector<std::string
   }
 }
 
-// Asks only for a group that is listed: otherwise a new cluster would create a topic.
+// Uses kIfListed, so that a new cluster does not create __consumer_offsets.
 asio::awaitable<void> AskListedCheckpoints(Admin& target, const ClusterMetadata& source,
                                            CheckpointsByPartition& checkpoints) {
   const std::string group = CheckpointsGroup(source.cluster_id, target.metadata().cluster_id);
