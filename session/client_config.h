@@ -29,6 +29,9 @@ struct ClientConfig {
   int32_t response_bytes_max = 128 << 20;  // >= 1 MiB; a longer frame closes the connection (BAD-01)
   SecurityConfig security;                 // TLS and SASL; see ParseSecurityConfig
   Network* network = nullptr;              // replaces TCP, and outlives all connections; nullptr: TCP
+  // A connection that was quiet for longer is replaced before its next request, because networks drop such connections
+  // silently: Azure's after 4 minutes. 0: never; any other value counts as at least 1 s.
+  std::chrono::milliseconds connections_max_idle{180'000};
 
   absl::Status Validate() const;  // names field, value and bound
 };

@@ -166,7 +166,7 @@ std::vector<Endpoint> ClusterClient::Candidates() const {
 asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ClusterClient::AnyBroker() {
   if (closed_) co_return absl::CancelledError("cluster client closed");
   const bool turn = std::exchange(turn_, false);
-  if (connection_ != nullptr && !connection_->closed()) {
+  if (connection_ != nullptr && !connection_->IsStale()) {
     if (turn) co_await OpenAnother();
     if (closed_) co_return absl::CancelledError("cluster client closed");
     co_return connection_;

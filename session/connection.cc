@@ -32,6 +32,7 @@ struct ReadAll {
 // No quota window is longer. A larger throttle time would keep a dead connection open.
 constexpr std::chrono::hours kThrottleTimeMax{1};
 constexpr std::chrono::milliseconds kBusyBrokerDelay{25};  // a busy broker's quickest response takes less
+constexpr std::chrono::milliseconds kQuietTimeMin{1'000};  // a new connection must last until its first request
 constexpr auto kNoTime = std::chrono::steady_clock::time_point::max();
 
 bool BelongsToSasl(ApiKey key) { return key == ApiKey::kSaslHandshake || key == ApiKey::kSaslAuthenticate; }
@@ -165,6 +166,7 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFram
                                                                      Landing landing, bool one_way) {
   const std::shared_ptr<Connection> self = shared_from_this();
   const uint64_t ticket = turns_.next_ticket++;
+  quiet_since_.reset();
   if (turns_.write != ticket) co_await AwaitTurn(turns_.write, ticket);
   if (closed_) co_return failure_;
   if (one_way && PeerHasClosed()) co_return Fail(absl::UnavailableError("the broker has closed the connection"));
@@ -194,6 +196,7 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFram
   } else {
     // Moved, not only cancelled: if the timer has just fired, its handler must find that it is not due.
     deadline_.expires_at(asio::steady_timer::time_point::max());
+    quiet_since_ = std::chrono::steady_clock::now();
   }
   turns_.Wake(turns_.read);
   co_return frame;
@@ -207,6 +210,14 @@ asio::awaitable<void> Connection::AwaitTurn(const uint64_t& turn, uint64_t ticke
 
 void Connection::Turns::Wake(uint64_t ticket) {
   if (const auto waiter = waiting.find(ticket); waiter != waiting.end()) waiter->second.NotifyAll();
+}
+
+bool Connection::IsStale() const {
+  if (closed_) return true;
+  if (!quiet_since_ || authenticating_ || config_.connections_max_idle.count() <= 0) return false;
+  // In milliseconds, because "no limit" would overflow as nanoseconds.
+  const auto quiet = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - *quiet_since_);
+  return quiet >= std::max(config_.connections_max_idle, kQuietTimeMin);
 }
 
 // Nobody reads from a connection whose requests have no responses, so its end would go unnoticed.

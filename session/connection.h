@@ -128,9 +128,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Ends running calls at once, with kCancelled; Open too, whatever step it is at.
   void Close();
   bool closed() const { return closed_; }
-  // Returns false if it is closed, here or by the broker. Kafka closes a connection that has been idle for
-  // connections.max.idle.ms, so ask before using a kept one again. Costs a system call.
-  bool IsUsable() { return !closed_ && !PeerHasClosed(); }
+  // Returns true if it is closed, or has been quiet for ClientConfig::connections_max_idle. Its owner then opens
+  // another one for the next request.
+  bool IsStale() const;
+  // Returns false if it is stale, or the broker has closed it, as Kafka does with idle ones. Costs a system call.
+  bool IsUsable() { return !IsStale() && !PeerHasClosed(); }
   // True if the peer closed the connection and has responded to nothing but ApiVersions, which needs no authentication:
   // it may want TLS or SASL.
   bool closed_unserved() const { return closed_unserved_; }
@@ -212,9 +214,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::chrono::steady_clock::time_point not_after_ = std::chrono::steady_clock::time_point::max();
   std::chrono::milliseconds timeout_;  // of a request; during Open the connection setup timeout
   std::chrono::steady_clock::time_point muted_until_;
-  std::chrono::nanoseconds handshake_time_{};                  // of TCP, as the kernel measured it
-  std::optional<std::chrono::nanoseconds> quickest_response_;  // from a request's first byte to its response's
-  std::string expected_cluster_;                               // empty: any
+  std::optional<std::chrono::steady_clock::time_point> quiet_since_;  // nullopt: a request runs, or none has ended
+  std::chrono::nanoseconds handshake_time_{};                         // of TCP, as the kernel measured it
+  std::optional<std::chrono::nanoseconds> quickest_response_;         // from a request's first byte to its response's
+  std::string expected_cluster_;                                      // empty: any
   BrokerId expected_node_;
   std::chrono::steady_clock::time_point authenticate_at_ = std::chrono::steady_clock::time_point::max();
   bool authenticating_ = false;

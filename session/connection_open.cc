@@ -2,6 +2,7 @@
 // connection_login.cc.
 #include <absl/strings/str_cat.h>
 #include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include "log/kernel_random.h"
 #include "session/backoff.h"
@@ -35,6 +36,13 @@ std::chrono::microseconds HandshakeTime(tcp::socket& socket) {
   socklen_t size = sizeof(info);
   (void)::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size);
   return std::chrono::microseconds(info.tcpi_rtt);
+}
+
+// Makes the kernel send a probe after each quiet minute, so that firewalls and load balancers keep the connection.
+void KeepSocketAlive(tcp::socket& socket) {
+  constexpr int kOn = 1, kQuietSeconds = 60;
+  (void)::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &kOn, sizeof(kOn));
+  (void)::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &kQuietSeconds, sizeof(kQuietSeconds));
 }
 
 }  // namespace
@@ -99,6 +107,7 @@ asio::awaitable<absl::Status> Connection::Connect() {
     if (closed_) co_return failure_;
     if (!error) {
       socket_.set_option(tcp::no_delay(true), ignored);
+      KeepSocketAlive(socket_);
       handshake_time_ = HandshakeTime(socket_);
       co_return absl::OkStatus();
     }

@@ -53,7 +53,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> RemoteLeaderEndpoin
   if (closed_) co_return absl::CancelledError("endpoint closed");
   if (link.opening) {
     while (link.opening) co_await link.opened.Wait();
-  } else if (link.connection == nullptr || link.connection->closed()) {
+  } else if (link.connection == nullptr || link.connection->IsStale()) {
     link.opening = true;
     link.last_opening = co_await Open(link);
     link.opening = false;

@@ -392,6 +392,9 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
   table.AddDuration(bounded::kReconnectBackoffMaxMs,
                     "longest pause between two attempts to connect to a broker; at least reconnect.backoff.ms",
                     client.reconnect_backoff_max);
+  table.AddDuration("connections.max.idle.ms",
+                    "a connection that was quiet for so long is replaced before its next request; 0: never",
+                    client.connections_max_idle);
 }
 
 void AddBootstrapTimeoutProperty(PropertyTable& table, std::chrono::milliseconds& timeout) {

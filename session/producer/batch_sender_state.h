@@ -30,7 +30,7 @@ struct BatchSender::Broker {
 
   static constexpr uint64_t kWindowBytesMin = 1 << 20;
 
-  bool is_open() const { return !connecting && connection != nullptr && !connection->closed(); }
+  bool is_open() const { return !connecting && connection != nullptr && !connection->IsStale(); }
   void Close() {
     backoff.cancel();
     if (connection != nullptr) connection->Close();

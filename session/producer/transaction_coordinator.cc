@@ -59,7 +59,7 @@ TransactionCoordinator::TransactionCoordinator(asio::io_context& io, const Produ
     : config_(config), io_(io), cluster_(io, config.bootstrap, config.client), sleep_(io.get_executor()) {}
 
 asio::awaitable<absl::Status> TransactionCoordinator::Find() {
-  if (connection_ != nullptr && !connection_->closed()) co_return absl::OkStatus();
+  if (connection_ != nullptr && !connection_->IsStale()) co_return absl::OkStatus();
   const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await cluster_.AnyBroker();
   if (!broker.ok()) co_return broker.status();
   const absl::StatusOr<Coordinator> found =
