@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "audit/move_step.h"
 #include "log/trouble.h"
 
 namespace slipstream {
@@ -40,6 +41,7 @@ enum class Cause : uint8_t {
   kMorePartitions,
   kFewerReplicas,
   kKeepsLess,
+  kSettingIgnored,
   kUnprotected,
   kPartitionMissing,
   kStartLost,
@@ -52,6 +54,7 @@ enum class Cause : uint8_t {
   kGroupRefused,
   kGroupAhead,
   kGroupRuns,
+  kShareBacklog,
   kAclsMissing,
   kSourceUnknown,
   kCopyUnknown,
@@ -106,6 +109,7 @@ class AuditReport {
   AuditReport() = default;  // there was no audit
 
   const std::vector<AuditItem>& items() const { return items_; }
+  const std::vector<MoveStep>& steps() const { return steps_; }
   bool holds() const;  // there are items, and none fails
   // Returns true if it does not hold only because of items that are behind, so that copying on may help.
   bool is_only_behind() const;
@@ -117,9 +121,11 @@ class AuditReport {
 
  private:
   friend class AuditJudge;
-  explicit AuditReport(std::vector<AuditItem> items) : items_(std::move(items)) {}
+  AuditReport(std::vector<AuditItem> items, std::vector<MoveStep> steps)
+      : items_(std::move(items)), steps_(std::move(steps)) {}
 
   std::vector<AuditItem> items_;
+  std::vector<MoveStep> steps_;
 };
 
 }  // namespace slipstream

@@ -38,6 +38,13 @@ bool DeletesMore(absl::string_view setting, const std::optional<std::string>& va
   return !std::ranges::includes(others, policies);
 }
 
+bool KeepsLongerThanDefault(absl::string_view setting, const std::string& value) {
+  constexpr int64_t kOneDayMs = 86'400'000;
+  if (setting == "retention.ms") return LimitOf(value) > 7 * kOneDayMs;
+  if (setting == "delete.retention.ms") return LimitOf(value) > kOneDayMs;
+  return setting == "min.compaction.lag.ms" && LimitOf(value) > 0;
+}
+
 RetentionLimits RetentionOf(const TopicSettings& settings) {
   const auto policy = settings.find(std::string(kCleanupPolicy));
   const std::set<std::string> policies = PoliciesOf(policy == settings.end() ? "delete" : policy->second);

@@ -20,6 +20,8 @@ bool AppliesToPolicies(const std::string& setting, const std::set<std::string>& 
 // Returns true if a topic with `value` loses records that it would keep with `other`.
 bool DeletesMore(absl::string_view setting, const std::optional<std::string>& value,
                  const std::optional<std::string>& other);
+// Returns true if a topic with Kafka's default loses records that it would keep with `value`.
+bool KeepsLongerThanDefault(absl::string_view setting, const std::string& value);
 
 // What lets a topic move its log start offset. nullopt: no limit.
 struct RetentionLimits {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "audit/expected_copy.h"
+#include "audit/move_step.h"
 #include "log/topic_partition.h"
 #include "log/uuid.h"
 
@@ -122,6 +123,14 @@ struct GroupFacts {
   bool is_out_of_use = false;                    // so it gets only a warning if it is ahead
 };
 
+// No job copies a share group. Without a start at the copy it begins at the end there, and skips its backlog.
+struct ShareGroupFacts {
+  std::string name;
+  // Only of partitions with a backlog at the source. Their `lacking` is its size, and `copy` the group's start there.
+  absl::StatusOr<std::vector<AuditedOffset>> starts;
+  absl::Status copy_read;
+};
+
 // ACLs as text, such as "ALLOW READ on topic orders for User:app".
 struct AclFacts {
   absl::StatusOr<std::set<std::string>> wanted, present;
@@ -142,6 +151,8 @@ struct AuditFacts {
   absl::Status topics_listed, groups_listed;
   std::vector<TopicFacts> topics;
   std::vector<GroupFacts> groups;
+  std::vector<ShareGroupFacts> share_groups;
+  std::vector<MoveStep> steps;  // the report gets them unchanged
   std::optional<AclFacts> acls;
   NoTopicsExcuse no_topics_excuse = NoTopicsExcuse::kNone;
   std::vector<std::string> excused;         // the values of --excuse

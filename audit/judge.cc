@@ -49,6 +49,7 @@ bool Fails(const Judgement& judgement, Promise promise) {
   switch (judgement.cause) {
     case Cause::kMorePartitions: return promise == Promise::kRestore;
     case Cause::kNotAtSource:
+    case Cause::kSettingIgnored:
     case Cause::kGroupAhead:
     case Cause::kGroupRuns:
     case Cause::kMissedTombstones:
@@ -263,6 +264,9 @@ Judgement JudgeSettings(const TopicFacts& topic) {
         found != has.end() && AppliesToPolicies(name, policies) && DeletesMore(name, found->second, wanted))
       return {Cause::kKeepsLess, differs(name, found->second, wanted)};
   if (policy == has.end()) return {Cause::kCopyUnknown, "it does not describe cleanup.policy", 0, true};
+  for (const auto& [name, wanted] : *topic.asked)
+    if (!has.contains(name) && AppliesToPolicies(name, policies) && KeepsLongerThanDefault(name, wanted))
+      return {Cause::kSettingIgnored, absl::StrCat(name, "=", wanted)};
   return topic.settings_excuse.empty() ? Judgement{Cause::kAgrees} : Judgement{Cause::kFlag, topic.settings_excuse};
 }
 
@@ -336,6 +340,20 @@ Judgement JudgeGroup(GroupFacts group, Promise promise) {
   return worst;
 }
 
+Judgement JudgeShareGroup(const ShareGroupFacts& group) {
+  if (!group.starts.ok()) return UnansweredOptional(Cause::kSourceUnknown, group.starts.status());
+  if (!group.copy_read.ok()) return UnansweredOptional(Cause::kCopyUnknown, group.copy_read);
+
+  Judgement judgement{Cause::kAgrees};
+  for (const AuditedOffset& start : *group.starts) {
+    if (start.copy && *start.copy <= start.place.lowest) continue;
+    judgement.cause = Cause::kShareBacklog;
+    judgement.detail = absl::StrCat(start.partition.ToString(), " from offset ", start.place.lowest.value);
+    judgement.offsets += start.lacking;
+  }
+  return judgement;
+}
+
 Judgement JudgeAcls(const AclFacts& acls) {
   if (!acls.wanted.ok()) return UnansweredOptional(Cause::kSourceUnknown, acls.wanted.status());
   if (!acls.present.ok()) return UnansweredOptional(Cause::kCopyUnknown, acls.present.status());
@@ -378,7 +396,7 @@ class AuditJudge {
     AddUnopened(Cause::kSourceUnknown, facts_.source_opened);
     AddUnopened(IsLossOfCopy(facts_.copy_opened) ? Cause::kEndLost : Cause::kCopyUnknown, facts_.copy_opened);
     if (items_.empty()) AddAll();
-    return AuditReport(std::move(items_));
+    return AuditReport(std::move(items_), facts_.steps);
   }
 
  private:
@@ -391,6 +409,7 @@ class AuditJudge {
 
     if (!has_topics) Add(ItemKind::kTopic, "", {Cause::kNothingSelected});
     for (const GroupFacts& group : facts_.groups) AddGroup(group);
+    for (const ShareGroupFacts& group : facts_.share_groups) Add(ItemKind::kGroup, group.name, JudgeShareGroup(group));
     if (facts_.acls) Add(ItemKind::kAcls, "", JudgeAcls(*facts_.acls));
     if (items_.empty()) Add(ItemKind::kTopic, "", {Cause::kFlag, DescribeNoTopics(facts_.no_topics_excuse)});
 

@@ -44,6 +44,7 @@ class SubscribedCopy final : public AuditedCopy {
       case AuditCheck::kAcls:         // no client logs in there
       case AuditCheck::kStoredMarks:  // no promise of these jobs needs the rest
       case AuditCheck::kSourceEpochs:
+      case AuditCheck::kApplications:
       case AuditCheck::kLeftoverOffsets: break;
     }
   }

@@ -245,6 +245,7 @@ asio::awaitable<void> LinkAudit::Ask(AuditCheck check) {
     case AuditCheck::kLastRecords:   // a position counts only after its last batch was compared
     case AuditCheck::kFirstRecords:  // the copy has the source's offsets
     case AuditCheck::kGroupRecords:
+    case AuditCheck::kApplications:
     case AuditCheck::kAcls: break;  // a link copies none
   }
 }

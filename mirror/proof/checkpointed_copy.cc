@@ -118,7 +118,8 @@ class CheckpointedCopy final : public AuditedCopy {
         if (config_.copy_acls) facts_.acls = co_await ReadAclFacts(source_admin_, target_admin_, copies_);
         break;
 
-      case AuditCheck::kLeftoverOffsets: break;  // the gate makes it, once it knows which topics are promoted
+      case AuditCheck::kLeftoverOffsets:  // the gate makes these, once it knows which topics are promoted
+      case AuditCheck::kApplications: break;
     }
   }
 

@@ -282,6 +282,7 @@ class MirrorAudit::Checks final : public AuditedCopy {
 
       case AuditCheck::kStoredMarks:  // no promise of a mirror needs these
       case AuditCheck::kSourceEpochs:
+      case AuditCheck::kApplications:
       case AuditCheck::kGroupRecords:
       case AuditCheck::kLeftoverOffsets: break;
     }

@@ -24,7 +24,8 @@ class RestoredCopy final : public AuditedCopy {
       case AuditCheck::kGroupRecords:
       case AuditCheck::kLastRecords:  // only `verify --records` downloads the records to compare
       case AuditCheck::kCompaction:
-      case AuditCheck::kLeftoverOffsets:  // the gate makes these two itself
+      case AuditCheck::kLeftoverOffsets:  // the gate makes these itself
+      case AuditCheck::kApplications:
       case AuditCheck::kAcls: break;
     }
   }

@@ -114,8 +114,9 @@ class Admin {
   Result<std::vector<RefusedPartition>> ElectLeaders(ElectionType type, std::vector<TopicPartition> partitions);
   // Moves log start offsets forward. The leader deletes at once, and waits up to 5 seconds for its followers.
   Result<std::vector<RefusedPartition>> DeleteRecords(BrokerId leader, std::map<TopicPartition, Offset> starts);
-  // For both, kUnimplemented: the cluster has no authorizer.
-  Result<std::vector<DescribeAclsResource>> DescribeTopicAcls();
+  // For all three, kUnimplemented: the cluster has no authorizer.
+  Result<std::vector<DescribeAclsResource>> DescribeAcls(AclResourceType type);
+  Result<std::vector<DescribeAclsResource>> DescribeTopicAcls() { return DescribeAcls(AclResourceType::kTopic); }
   Result<std::vector<absl::Status>> CreateAcls(std::vector<AclCreation> acls);
 
   // --- groups (admin_groups.cc)

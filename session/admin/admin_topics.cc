@@ -268,8 +268,8 @@ Admin::Result<std::vector<RefusedPartition>> Admin::DeleteRecords(BrokerId leade
   co_return refused;
 }
 
-Admin::Result<std::vector<DescribeAclsResource>> Admin::DescribeTopicAcls() {
-  const DescribeAclsRequest request{.resource_type_filter = AclResourceType::kTopic};
+Admin::Result<std::vector<DescribeAclsResource>> Admin::DescribeAcls(AclResourceType type) {
+  const DescribeAclsRequest request{.resource_type_filter = type};
   DescribeAclsResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
   SLIP_CO_RETURN_IF_ERROR(Refusal("reading ACLs", response.error_code, response.error_message));

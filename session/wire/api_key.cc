@@ -94,6 +94,7 @@ constexpr ApiInfo kApis[] = {
     {ApiKey::kAddRaftVoter, "AddRaftVoter", 0},
     {ApiKey::kRemoveRaftVoter, "RemoveRaftVoter", 0},
     {ApiKey::kStreamsGroupHeartbeat, "StreamsGroupHeartbeat", 0},
+    {ApiKey::kDescribeShareGroupOffsets, "DescribeShareGroupOffsets", 0},
 };
 static_assert(std::ranges::is_sorted(kApis, {}, &ApiInfo::key));
 

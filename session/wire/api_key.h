@@ -84,6 +84,7 @@ enum class ApiKey : int16_t {
   kAddRaftVoter = 80,
   kRemoveRaftVoter = 81,
   kStreamsGroupHeartbeat = 88,
+  kDescribeShareGroupOffsets = 90,
 };
 
 std::string ApiKeyName(ApiKey key);  // "Fetch"; "UNKNOWN(n)" for a key that is not listed

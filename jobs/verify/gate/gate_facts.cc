@@ -329,6 +329,7 @@ class GateGatherer final : public AuditedCopy {
       case AuditCheck::kLastRecords:   // ProveSameOffsets has compared the last batches
       case AuditCheck::kFirstRecords:  // the copy has the source's offsets
       case AuditCheck::kGroupRecords:
+      case AuditCheck::kApplications:
       case AuditCheck::kCompaction: break;  // it needs two clusters; --records compares files
     }
   }
