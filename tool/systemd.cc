@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdlib>
 
@@ -21,13 +22,27 @@ absl::string_view SocketPath() {
 
 std::atomic<ServiceState> state_of_service = ServiceState::kStarting;
 
+// A run that cannot start ends within this time, and `systemctl start` then fails too.
+constexpr std::chrono::seconds kStartWithoutTopicsAfter{5};
+
+void ReportStartOnce() {
+  static std::atomic<bool> is_reported = false;
+  if (!is_reported.exchange(true)) TellSystemd("READY=1");
+}
+
 }  // namespace
 
 ServiceState service_state() { return state_of_service; }
 
 void BecomeReady() {
   ServiceState before = ServiceState::kStarting;
-  if (state_of_service.compare_exchange_strong(before, ServiceState::kReady)) TellSystemd("READY=1");
+  if (state_of_service.compare_exchange_strong(before, ServiceState::kReady)) ReportStartOnce();
+}
+
+void NoteClustersReached() {
+  const auto now = std::chrono::steady_clock::now();
+  static const auto reached_at = now;
+  if (now - reached_at >= kStartWithoutTopicsAfter && service_state() == ServiceState::kStarting) ReportStartOnce();
 }
 
 void BecomeStopping() {

@@ -16,6 +16,9 @@ enum class ServiceState : uint8_t { kStarting, kReady, kStopping };
 ServiceState service_state();
 void BecomeReady();  // the program serves or copies
 void BecomeStopping();
+// Tells systemd that the service has started, 5 seconds after the first call, so that a boot does not wait for a first
+// topic. It is not ready until then. Call it regularly once the clusters have responded.
+void NoteClustersReached();
 
 // `state` is as in sd_notify(3), such as "STATUS=..." with a line for `systemctl status`. Does nothing if systemd did
 // not start the program.

@@ -54,6 +54,7 @@ class BackupRun {
     });
     events_.OnTimeout(settings_.run.timeout, [this] { EndInTime(); });
     events_.EverySecond([this] {
+      if (backup_.started()) NoteClustersReached();
       if (backup_.has_topics()) BecomeReady();
       if (backup_.started()) progress_.Print(ProgressOf(status_));
     });

@@ -272,6 +272,7 @@ class FollowRun {
     for (;;) {
       tick_.expires_after(std::min(kLook, interval_));
       co_await tick_.async_wait(kAwait);
+      if (!follower_->source().metadata().brokers.empty()) NoteClustersReached();
       if (follower_->started()) {
         audit_->StoreExcuses();
         BecomeReady();

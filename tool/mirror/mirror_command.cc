@@ -94,6 +94,8 @@ class MirrorRun {
     events_.OnEachReload([this] { Reload(); });
     events_.OnTimeout(run_.timeout, [this] { EndInTime(); });
     events_.EverySecond([this] {
+      if (std::ranges::all_of(mirrors_, [](const NamedMirror& each) { return each.mirror->has_begun(); }))
+        NoteClustersReached();
       if (ClustersAreFound()) BecomeReady();
       progress_.Print(ProgressOf(status_));
       TellOfLongWaits();
