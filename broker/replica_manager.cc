@@ -10,6 +10,7 @@
 
 #include "broker/checkpoint_writer.h"
 #include "log/async_event.h"
+#include "log/debug_log.h"
 #include "log/io/log_writer.h"
 #include "log/many_logs.h"
 
@@ -245,6 +246,9 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Become(std::vector<Assi
     const AssignedPartition& state = states[i];
     if (undeleted_.contains(state.partition)) co_await Delete(state.partition);
     errors[i] = named.insert(state.partition).second ? Admit(state) : KafkaError::kInvalidRequest;
+    SLIP_DEBUG("leader", state.partition.ToString(), ": the controller names broker ", state.leader.value, " in epoch ",
+               state.leader_epoch.value, ", with ", state.isr.size(),
+               " in the ISR; error: ", KafkaErrorName(errors[i]));
     if (errors[i] == KafkaError::kUnknownTopicOrPartition && config_.takes_all_states && EndRole(state)) {
       errors[i] = KafkaError::kNone;
       changes.given_up.push_back(state.partition);

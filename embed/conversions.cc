@@ -9,6 +9,7 @@
 #include "embed/import/import_settings.h"
 #include "embed/status_code.h"
 #include "log/status.h"
+#include "settings/log_level.h"
 
 namespace slipstream {
 namespace {
@@ -101,7 +102,7 @@ absl::Status ReadSettings(const Follower::Options& options, FollowSettings& sett
   for (const auto& [topic, index] : options.partitions) settings.follow.partitions[topic].insert(index);
   // These are for the program `slipstream follow`, which prints its progress and serves a page.
   for (const auto& [name, value] : options.properties)
-    if (!imports && (IsRunProperty(name) || name.starts_with("progress.")))
+    if (!imports && name != kLogLevel && (IsRunProperty(name) || name.starts_with("progress.")))
       settings.notices.push_back(absl::StrCat("properties: ", name, " has no effect here, use progress()"));
   return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 
 #include "fetcher/lane/response_size.h"
 #include "fetcher/threads/fetcher_id.h"
+#include "log/debug_log.h"
 
 namespace slipstream {
 
@@ -52,6 +53,8 @@ asio::awaitable<void> FetcherManager::Add(BrokerId leader, Endpoint endpoint,
   std::map<Key, std::vector<InitialFetchState>> groups;
   for (InitialFetchState& initial : partitions) {
     const Key key{leader, FetcherIdOf(initial.partition, config_.num_replica_fetchers)};
+    SLIP_DEBUG("leader", initial.partition.ToString(), ": fetching from broker ", leader.value, " in epoch ",
+               initial.leader_epoch.value);
     const auto owner = owner_.find(initial.partition);
     if (owner != owner_.end() && owner->second != key) to_move.push_back(initial.partition);
     groups[key].push_back(std::move(initial));

@@ -8,9 +8,11 @@
 #include <exception>
 #include <utility>
 
+#include "log/debug_log.h"
 #include "log/kernel_random.h"
 #include "log/status.h"
 #include "session/admin/ask_at_once.h"
+#include "session/advertised_addresses.h"
 #include "session/backoff.h"
 
 namespace slipstream {
@@ -38,9 +40,9 @@ bool IsHopeless(const absl::Status& status) {
 }
 
 // What a broker may want that closes connections without a word.
-absl::string_view WhatItMayWant(const SecurityConfig& security) {
+std::string WhatItMayWant(const SecurityConfig& security) {
   if (security.protocol == SecurityProtocol::kPlaintext)
-    return "does this port want TLS or SASL? Set security.protocol in a --config file";
+    return "does this port want TLS or SASL? Set security.protocol in " + security.written_in;
   if (security.protocol == SecurityProtocol::kSsl)
     return "does it want a certificate of ours (ssl.keystore.location), or SASL (security.protocol=SASL_SSL)?";
   return "is security.protocol right for this port?";
@@ -92,6 +94,24 @@ absl::Status CheckLeaderEpochs(const ClusterMetadata& known, const MetadataRespo
     }
   }
   return older;
+}
+
+// Says what has changed. The first leaders are left out, because a cluster may have a million partitions.
+void DebugMetadata(const ClusterMetadata& before, const ClusterMetadata& now, const Endpoint& sender) {
+  SLIP_DEBUG("metadata", "from ", sender.ToString(), ": cluster ", now.cluster_id, ", brokers: ", now.brokers.size(),
+             ", topics: ", now.topics.size());
+  if (now.brokers != before.brokers)
+    for (const auto& [id, endpoint] : now.brokers)
+      SLIP_DEBUG("metadata", "broker ", id.value, " advertises ", endpoint.ToString());
+
+  for (const auto& [name, topic] : now.topics) {
+    for (const auto& [index, led] : topic.partitions) {
+      const std::optional<PartitionLeader> old = before.LeaderOf({name, index});
+      if (old && (old->leader != led.leader || old->leader_epoch != led.leader_epoch))
+        SLIP_DEBUG("leader", name, "-", index, ": broker ", led.leader.value, " leads in epoch ",
+                   led.leader_epoch.value, ", after broker ", old->leader.value);
+    }
+  }
 }
 
 std::chrono::steady_clock::time_point EndOfTurn(const Connection& present) {
@@ -207,6 +227,7 @@ absl::Status ClusterClient::Explain(const Connection& connection, absl::Status w
 }
 
 void ClusterClient::NoteFailure(const Endpoint& endpoint, const absl::Status& why) {
+  SLIP_DEBUG("metadata", "none from ", endpoint.ToString(), ": ", why.message());
   last_failure_ = why;
   if (failing_since_ == kNever) failing_since_ = std::chrono::steady_clock::now();
   if (IsHopeless(why) && std::ranges::find(hopeless_, endpoint) == hopeless_.end()) hopeless_.push_back(endpoint);
@@ -239,8 +260,10 @@ asio::awaitable<absl::Status> ClusterClient::Refresh() {
       const bool takes_any = others == 0 && std::chrono::steady_clock::now() - kOlderMetadataPatience > failing_since_;
       if (!takes_any) status = CheckLeaderEpochs(metadata_, response, broker->endpoint());
       is_stale = !status.ok();
+      const bool is_first = metadata_.brokers.empty();
       if (!is_stale) status = Take(response, broker->endpoint());
-      if (status.ok()) co_return status;
+      if (status.ok() && is_first) co_await CheckAdvertisedAddresses(broker->endpoint());
+      if (status.ok()) co_return closed_ ? absl::CancelledError("cluster client closed") : status;
     } else {
       status = Explain(*broker, status);
     }
@@ -269,6 +292,7 @@ absl::Status ClusterClient::Take(const MetadataResponse& response, const Endpoin
     learned_.clear();  // the others would respond the same (KIP-1102)
   if (absl::IsFailedPrecondition(metadata.status())) bootstrap_first_ = true;
   if (!metadata.ok()) return metadata.status();
+  if (IsDebugOn()) DebugMetadata(metadata_, *metadata, broker);
   metadata_ = *std::move(metadata);
   learned_.clear();
   for (const auto& [id, endpoint] : metadata_.brokers) learned_.push_back(endpoint);
@@ -368,6 +392,30 @@ asio::awaitable<absl::Status> ClusterClient::IntroduceToAll() {
   while (open > 0) co_await ended.Wait();
   for (const std::shared_ptr<Connection>& connection : std::exchange(introductions_, {})) connection->Close();
   co_return closed_ ? absl::CancelledError("cluster client closed") : refused;
+}
+
+// Ends as soon as one broker is reached. A broker that accepts the connection and refuses the login is reached.
+asio::awaitable<void> ClusterClient::CheckAdvertisedAddresses(Endpoint reached) {
+  if (std::ranges::find(learned_, reached) != learned_.end() || !TakeAddressCheck(reached)) co_return;
+
+  for (size_t i = 0; i < std::min(learned_.size(), kBrokersComparedMax); ++i)
+    introductions_.push_back(Connection::Create(io_.get_executor(), learned_[i], config_));
+  const Endpoint first = learned_.front();
+  const auto deadline = std::chrono::steady_clock::now() + kIntroductionTimeout;
+  bool is_reachable = false;
+  const auto open = [&](const std::shared_ptr<Connection>& broker) -> asio::awaitable<absl::Status> {
+    broker->NotAfter(deadline);
+    const absl::Status opened = co_await broker->Open();
+    if (opened.ok() || broker->round_trip().count() > 0) {
+      is_reachable = true;
+      for (const std::shared_ptr<Connection>& each : introductions_) each->Close();
+    }
+    co_return absl::OkStatus();
+  };
+  (co_await AskAtOnce(io_, introductions_, open)).IgnoreError();
+  introductions_.clear();
+
+  if (!is_reachable && !closed_) WarnOfAdvertisedAddress(reached, first);
 }
 
 asio::awaitable<absl::Status> ClusterClient::RefreshInTime() {

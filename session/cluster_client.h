@@ -78,6 +78,7 @@ class ClusterClient {
   asio::awaitable<void> OpenAnother();  // replaces connection_ if another broker responds
   void ReportTroubleLater(TroubleSink trouble);
   asio::awaitable<absl::Status> IntroduceToAll();
+  asio::awaitable<void> CheckAdvertisedAddresses(Endpoint reached);
 
   asio::io_context& io_;
   ClientConfig config_;
@@ -86,7 +87,7 @@ class ClusterClient {
   InterruptibleSleep sleep_;
   asio::steady_timer trouble_timer_;                        // runs while bootstrapping
   std::shared_ptr<Connection> connection_, turned_from_;    // turned_from_: the old one, while OpenAnother runs
-  std::vector<std::shared_ptr<Connection>> introductions_;  // while IntroduceToAll runs
+  std::vector<std::shared_ptr<Connection>> introductions_;  // while all brokers are connected to
   ClusterMetadata metadata_;
   std::vector<Endpoint> learned_;  // the brokers in the last metadata; empty after REBOOTSTRAP_REQUIRED
   bool bootstrap_first_ = false;   // until the next metadata

@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "log/check.h"
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "session/security/tls_stream.h"
 #include "session/wrong_port.h"
@@ -242,7 +243,8 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool&
   quickest_response_ = std::min(quickest_response_.value_or(waited), waited);
   const auto size = ReadBigEndian<int32_t>(prefix, 0);
   if (size < 4 || size > config_.response_bytes_max)
-    co_return Fail(absl::DataLossError(DescribeWrongPort(prefix, config_.response_bytes_max)));
+    co_return Fail(
+        absl::DataLossError(DescribeWrongPort(prefix, config_.response_bytes_max, config_.security.written_in)));
   const auto bytes = static_cast<size_t>(size);
   ReceivedFrame frame;
   if (landing.at == nullptr || bytes < kLandedFrameBytesMin) {
@@ -307,6 +309,7 @@ void Connection::Close() {
   if (std::exchange(closed_, true)) return;
   if (failure_.ok())
     failure_ = absl::CancelledError(absl::StrCat("broker ", endpoint_.ToString(), ": connection closed"));
+  SLIP_DEBUG("connection", failure_.message());
   boost::system::error_code ignored;
   lookup_.Cancel();
   login_call_.Cancel();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "log/trouble.h"
 #include "session/connection.h"
@@ -137,6 +138,8 @@ asio::awaitable<absl::Status> Connection::ExchangeSasl(BegunLogin& login) {
     if (response.session_lifetime_ms > 0) authenticate_at_ = sent_at + UsedLifetime(response.session_lifetime_ms);
     message = client.Next(AsText(response.auth_bytes));
   }
+  if (message.ok())
+    SLIP_DEBUG("login", "broker ", endpoint_.ToString(), " accepts ", login.shown, " (", handshake.mechanism, ")");
   co_return message.status();
 }
 

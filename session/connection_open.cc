@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "log/debug_log.h"
 #include "log/kernel_random.h"
 #include "session/backoff.h"
 #include "session/cluster_metadata.h"
@@ -74,6 +75,8 @@ asio::awaitable<absl::Status> Connection::Open() {
   const absl::Status checked = co_await CheckIdentity();
   if (!checked.ok()) co_return checked;
   timeout_ = config_.request_timeout;
+  SLIP_DEBUG("connection", "broker ", endpoint_.ToString(), ": open with ",
+             SecurityProtocolName(config_.security.protocol), ", round trip ", round_trip().count() / 1'000, " us");
   co_return absl::OkStatus();
 }
 
@@ -100,6 +103,7 @@ asio::awaitable<absl::Status> Connection::Connect() {
     // Before connecting, because the handshake fixes the window scale.
     if (config_.socket_receive_buffer_bytes > 0)
       socket_.set_option(tcp::socket::receive_buffer_size(config_.socket_receive_buffer_bytes), ignored);
+    SLIP_DEBUG("connection", "broker ", endpoint_.ToString(), ": connecting to ", address.to_string());
     LimitAttempt(left--);
     auto [error] = co_await socket_.async_connect(peer, kAwait);
     ++attempts_;

@@ -68,7 +68,7 @@ absl::Status CheckListenerProtocols(absl::string_view endpoints, const SecurityC
     if (end == absl::string_view::npos || !named.ok() || *named == security.protocol) continue;
     return absl::InvalidArgumentError(
         absl::StrCat("'", absl::StripAsciiWhitespace(part), "': write security.protocol=", SecurityProtocolName(*named),
-                     " into a --config file; it is ", SecurityProtocolName(security.protocol), " now"));
+                     " into ", security.written_in, "; it is ", SecurityProtocolName(security.protocol), " now"));
   }
   return absl::OkStatus();
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "log/debug_log.h"
 #include "log/machine_limits.h"
 
 namespace slipstream {
@@ -133,6 +134,9 @@ void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
 
 void LinkWidth::Become(size_t connections, TimePoint next_step_at) {
   connections = std::max(connections, connections_min_);
+  if (connections != connections_)
+    SLIP_DEBUG("decision", "connections to a distant broker: ", connections, " instead of ", connections_,
+               ", which carried ", static_cast<int64_t>(rate_), " B/s");
   if (std::exchange(connections_, connections) != connections) sample_ = {.began = next_step_at};
   next_step_at_ = next_step_at;
 }

@@ -1,5 +1,6 @@
 #include "session/retries.h"
 
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
 #include "session/backoff.h"
@@ -32,6 +33,7 @@ asio::awaitable<absl::Status> Retries::Persist(const Step& step) {
     const bool goes_on = co_await Pause();
     if (!goes_on) break;
 
+    SLIP_DEBUG("retry", "try ", failures_ + 1, " after: ", result.message());
     result = co_await Refresh();
     if (result.ok()) result = co_await step();
   }

@@ -15,10 +15,10 @@ constexpr std::byte kTlsAlert{0x15}, kTlsHandshake{0x16}, kTlsMajorVersion{3};
 
 }  // namespace
 
-std::string DescribeWrongPort(const std::array<std::byte, 4>& begin, int32_t size_max) {
+std::string DescribeWrongPort(const std::array<std::byte, 4>& begin, int32_t size_max, const std::string& written_in) {
   if ((begin[0] == kTlsAlert || begin[0] == kTlsHandshake) && begin[1] == kTlsMajorVersion)
-    return "this port speaks TLS: set security.protocol to SSL or SASL_SSL in a --config file, or name another "
-           "listener";
+    return absl::StrCat("this port speaks TLS: set security.protocol to SSL or SASL_SSL in ", written_in,
+                        ", or name another listener");
   std::string text;
   for (const std::byte byte : begin) text.push_back(static_cast<char>(byte));
   if (text == "HTTP" || text.front() == '<') return "this port belongs to a web server, not to a Kafka broker";

@@ -39,6 +39,8 @@ absl::Status ReadClientTable(const ClientOptions& options, FollowSettings& setti
         table.PlaceOf("dry.run"), ": dry.run has no effect in a file that says how to connect; use --dry-run instead"));
   SLIP_RETURN_IF_ERROR(ApplyClientOptions(options, table));
   SLIP_ASSIGN_OR_RETURN(settings.follow.client.security, ReadClientSecurity(table, settings.written_security));
+  settings.follow.client.security.written_in =
+      options.role == ClusterRole::kSource ? "a --source-config file" : "a --target-config file";
   return table.Locate(settings.follow.client.Validate());
 }
 

@@ -17,6 +17,7 @@ struct RunOptions {
   std::string http;              // "" or HOST:PORT of the status page
   std::string format = "human";  // or "json"
   std::string log_format;        // "": plain lines
+  std::string log_level = "info";
   bool dry_run = false, quiet = false;
 };
 

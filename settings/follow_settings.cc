@@ -13,6 +13,7 @@
 #include "log/status.h"
 #include "session/client_bounds.h"
 #include "session/endpoint.h"
+#include "settings/log_level.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
 #include "settings/printable.h"
@@ -331,6 +332,7 @@ void AddRunProperties(PropertyTable& table, RunOptions& run) {
   table.AddWord("log.format", kLogFormatHelp, {"text", "json", "journald"}, run.log_format)
       .Flag("--log-format")
       .Variable(VariableUse::kNamed);
+  AddLogLevelProperty(table, run.log_level).Flag("--log-level").Variable(VariableUse::kNamed);
   table.AddBool("quiet", kQuietHelp, run.quiet).Flag("--quiet").Variable(VariableUse::kNamed);
 }
 

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "jobs/exit_code.h"
+#include "session/advertised_addresses.h"
 #include "session/login/login.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
@@ -254,6 +255,7 @@ void ChooseCopy(CommandLine& chosen, const Flags& flags, absl::Status (*copy)(co
   chosen.run = [&chosen, &flags, copy] {
     return copy(flags, [&chosen](const RunOptions& run) {
       chosen.log = {.format = run.log_format, .quiet = run.quiet};
+      ApplyLogLevel(run.log_level);
       chosen.result_is_printed = run.dry_run;
       chosen.runs_until_caught_up = !run.until.empty();
       BeginPrinting(chosen);
@@ -268,7 +270,7 @@ void CheckFlagsBefore(const CLI::App& subcommand, const CLI::App& parent, const 
   for (const CLI::Option* const option : parent.parse_order()) {
     const std::string flag = option->get_name();
     if (refused.contains(flag)) throw CLI::ValidationError(flag, "write it after " + subcommand.get_name());
-    if (flag != "--log-format" && flag != "--quiet")
+    if (flag != "--log-format" && flag != "--log-level" && flag != "--quiet")
       warnings.push_back(flag + " has no effect before " + subcommand.get_name());
   }
 }
@@ -421,6 +423,7 @@ int RunSlipstream(int argc, char** argv) {
   app.require_subcommand(1);
   app.formatter_fn(HelpText);  // subcommands inherit it, and --help-all
   Login::SetDefaultNoticeSink([](const LoginNotice& notice) { PrintTrouble(notice.text); });
+  SetAddressWarningSink(PrintTrouble);
   CommandLine chosen;
   AddCopyCommands(app, chosen);
   AddBackupCommands(app, chosen);
@@ -433,6 +436,7 @@ int RunSlipstream(int argc, char** argv) {
   AddControlCommands(app, chosen.control, choose);
   AddConfigCommand(app, chosen.config, choose);
   AddSettingsCommands(app, chosen);
+  for (CLI::App* const command : app.get_subcommands({})) AddLogLevelFlags(*command);
   WatchFlagValues(app, chosen.warnings);
 
   const absl::StatusOr<std::vector<std::string>> translated = TranslateCommonFlags(app, ReadWords(argc, argv));
@@ -454,6 +458,7 @@ int RunSlipstream(int argc, char** argv) {
     return static_cast<int>(ExitCode::kUsage);
   }
   for (std::string& warning : WarnOfFlagVariables(app)) chosen.warnings.push_back(std::move(warning));
+  ApplyLogLevel(GivenLogLevel(app));
   ExitCode code = ExitCode::kRuntime;
   try {
     code = Run(chosen);

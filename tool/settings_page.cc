@@ -135,7 +135,8 @@ std::string SettingsPage() {
   return absl::StrCat(
       text,
       "\n## Settings of `mirror --config`\n\nThe file is one of MirrorMaker 2. `clusters` names the clusters, "
-      "`NAME.bootstrap.servers` their brokers.\n`until`, `timeout`, `dry.run`, `http`, `format`, `log.format` and "
+      "`NAME.bootstrap.servers` their brokers.\n`until`, `timeout`, `dry.run`, `http`, `format`, `log.format`, "
+      "`log.level` and "
       "`quiet` are as for `follow`.\nTLS and SASL settings are the "
       "same as for `follow`; `NAME.` in front of one sets it for a single cluster.\nThe settings in this table apply "
       "to all flows; `FROM->TO.` in front of one sets it for a single flow:\n\n",

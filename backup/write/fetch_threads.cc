@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "backup/write/thread_endpoint.h"
+#include "log/debug_log.h"
 
 namespace slipstream {
 namespace {
@@ -115,6 +116,7 @@ asio::awaitable<void> FetchThreads::Tend() {
     if (windows_to_skip > 0) {
       --windows_to_skip;
     } else if (const std::optional<ThreadRelief> relief = PlanRelief(loads, threads_max_)) {
+      SLIP_DEBUG("decision", "partitions move to another thread, because one of ", loads.size(), " threads is busy");
       Transfer(*relief, CountForRelief(loads[relief->from], relief->to_share));
       windows_to_skip = kWindowsAfterTransfer;
     }

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/debug_log.h"
+
 namespace slipstream {
 
 IsrProposals::IsrProposals(asio::io_context& io, IsrDecider& controller, Decide decide, Clock& clock,
@@ -20,6 +22,8 @@ IsrProposals::IsrProposals(asio::io_context& io, IsrDecider& controller, Decide 
 void IsrProposals::Add(IsrProposal proposal) {
   if (closed_) return;
   const TopicPartition partition = proposal.partition;
+  SLIP_DEBUG("decision", partition.ToString(), ": asking the controller for an ISR of ", proposal.isr.size(),
+             ": the replicas that are caught up");
   open_[partition] = {std::move(proposal), {}};
   pause_.Interrupt();
   if (std::exchange(asking_, true)) return;

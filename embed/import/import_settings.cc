@@ -13,12 +13,13 @@ namespace slipstream {
 namespace {
 
 // Beside those of connections and security.
-constexpr std::array<absl::string_view, 16> kPropertiesOfImport = {"accept.keys",
+constexpr std::array<absl::string_view, 17> kPropertiesOfImport = {"accept.keys",
                                                                    "bootstrap.servers",
                                                                    "bootstrap.timeout.ms",
                                                                    "client.rack",
                                                                    "exclude.internal.topics",
                                                                    "gap.policy",
+                                                                   "log.level",
                                                                    "metadata.max.age.ms",
                                                                    "metadata.recovery.rebootstrap.trigger.ms",
                                                                    "replica.fetch.max.bytes",

@@ -14,6 +14,7 @@
 #include "embed/absolute_paths.h"
 #include "fetcher/fetcher_bounds.h"
 #include "log/status.h"
+#include "settings/log_level.h"
 #include "settings/log_properties.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"
@@ -33,6 +34,7 @@ PropertyTable PropertiesOf(ReplicasSettings& settings, WrittenSecurity& security
                  "how many replicas must have a record before Append with Acks::kAll returns", settings.topics.min_isr);
   AddReplicaLagProperty(table, settings.replicas.replica_lag_max);
   table.AddInt32(bounded::kNumReplicaFetchers, "threads per leader", settings.replicas.fetcher.num_replica_fetchers);
+  AddLogLevelProperty(table, settings.log_level);
   AddSecurityProperties(table, security);
   table.AddAlias("security.inter.broker.protocol", "security.protocol");
   return table;
@@ -106,6 +108,7 @@ absl::Status ReadProperties(const Replicas::Options& options, ReplicasSettings& 
   SLIP_RETURN_IF_ERROR(table.Locate(settings.logs.log.Validate()));
   SLIP_RETURN_IF_ERROR(table.Locate(settings.compaction.Validate()));
   SLIP_RETURN_IF_ERROR(table.CheckBounds());
+  ApplyLogLevelOfLibrary(settings.log_level);
   if (std::string warnings = table.Warnings(); !warnings.empty()) settings.notices.push_back(std::move(warnings));
   return table.Locate(settings.replicas.fetcher.Validate());
 }

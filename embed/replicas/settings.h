@@ -27,6 +27,7 @@ struct ReplicasSettings {
   Endpoint listen;        // of the first thread
   std::string listen_ip;  // of its host
   size_t threads = 1;
+  std::string log_level = "info";
   std::optional<TlsConfig> tls;      // between brokers; nullopt: none
   std::vector<std::string> notices;  // about the properties, to report once
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fetcher/client/broker_channels.h"
+#include "log/debug_log.h"
 
 namespace slipstream {
 
@@ -47,6 +48,9 @@ bool Consumer::Assign(Cursor& cursor) {
   cursor.Withdraw();
   const bool has_same_leader = std::exchange(cursor.leader_epoch_, leader->leader_epoch) == leader->leader_epoch;
   cursor.is_served_ = cursor.is_served_ && has_same_leader && leader->leader_epoch >= LeaderEpoch{0};
+  if (!cursor.is_served_)
+    SLIP_DEBUG("leader", cursor.partition().ToString(), ": fetching from offset ", cursor.offset().value, "; broker ",
+               leader->leader.value, " leads in epoch ", leader->leader_epoch.value);
   channels.Numbered(cursor.is_served_ ? cursor.channel_number_ : 0).Add(cursor);
   return true;
 }

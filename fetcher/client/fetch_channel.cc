@@ -10,6 +10,7 @@
 #include "fetcher/client/small_fetches.h"
 #include "fetcher/lane/fetch_error.h"
 #include "log/check.h"
+#include "log/debug_log.h"
 #include "log/record_batch.h"
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
@@ -366,6 +367,8 @@ asio::awaitable<absl::Status> FetchChannel::ReportOutOfRange(std::vector<OffsetQ
 }
 
 void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
+  SLIP_DEBUG("retry", cursor.partition().ToString(), ": the broker responds ", KafkaErrorName(error), " at offset ",
+             cursor.offset().value);
   const absl::Status why = StatusOfRefusal(error, cursor.partition().topic, consumer_.config_.cluster);
   const bool may_pass = absl::IsUnavailable(why);
   // A topic that was created again begins with a lower leader epoch.

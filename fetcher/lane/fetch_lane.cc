@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "log/check.h"
+#include "log/debug_log.h"
 #include "session/backoff.h"
 #include "session/link_width.h"
 
@@ -297,6 +298,7 @@ asio::awaitable<void> FetchLane::PauseAfterFailure(std::string why) {
   ++connection_failures_;
   const std::chrono::milliseconds pause =
       BackoffAfter(connection_failures_, kConnectionBackoff, kConnectionBackoffMax, kNoJitter);
+  SLIP_DEBUG("retry", "next fetch in ", pause.count(), " ms, after: ", why);
   co_await Sleep(pause);
 }
 

@@ -10,6 +10,7 @@
 #include "fetcher/lane/batch_run.h"
 #include "fetcher/lane/copied_records.h"
 #include "fetcher/lane/fetch_error.h"
+#include "log/debug_log.h"
 #include "log/old_message.h"
 #include "log/trouble.h"
 #include "session/wire/error_status.h"
@@ -140,6 +141,7 @@ std::optional<size_t> FetchResponseHandler::ProcessPartition(FollowedPartition& 
 }
 
 void FetchResponseHandler::OnRefused(FollowedPartition& partition, KafkaError error) {
+  SLIP_DEBUG("retry", partition.name().ToString(), ": the leader responds ", KafkaErrorName(error));
   reports_.CountFetchError();
   const TopicTrust trust = partition.trust;
   const bool is_first_fetch = config_.IsOfBroker() && !partition.leader_tombstone_bound;

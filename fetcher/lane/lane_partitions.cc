@@ -8,6 +8,7 @@
 
 #include "fetcher/client/read_connection.h"
 #include "log/check.h"
+#include "log/debug_log.h"
 #include "log/trouble.h"
 #include "session/backoff.h"
 #include "session/wire/error_status.h"
@@ -126,6 +127,8 @@ void LanePartitions::ExcludeFromFetch(FollowedPartition& partition) {
 void LanePartitions::BecomeFetching(FollowedPartition& partition) {
   partition.fetch.Become(FetchState::kFetching);
   partition.fetch.FetchFrom(partition.log().log_end_offset(), partition.log().latest_epoch());
+  SLIP_DEBUG("decision", partition.name().ToString(), ": fetching from the log end offset, ",
+             partition.log().log_end_offset().value);
   partition.lag.reset();
   ShowAsFetching(partition);
   IncludeInFetch(partition);
@@ -155,6 +158,7 @@ void LanePartitions::ForgetLeaderOffsets(FollowedPartition& partition) {
 }
 
 void LanePartitions::Delay(FollowedPartition& partition, std::chrono::milliseconds wait) {
+  SLIP_DEBUG("retry", partition.name().ToString(), ": again in ", wait.count(), " ms");
   ExcludeFromFetch(partition);
   // What is to be done with it waits too.
   queues_.Drop(partition);

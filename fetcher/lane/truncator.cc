@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <map>
 
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "log/trouble.h"
 
@@ -72,6 +73,9 @@ void Truncator::TruncateByLeaderEnd(const std::vector<FollowedPartition*>& parti
     const PartitionLog& log = partition->log();
     const Truncation plan =
         PlanTruncation(partition->leader_end, log.epochs(), log.high_watermark(), log.log_end_offset());
+    SLIP_DEBUG("truncation", partition->name().ToString(), ": from log end offset ", log.log_end_offset().value, " to ",
+               plan.offset.value, ", because the leader's epoch ", partition->leader_end.leader_epoch.value,
+               " ends at ", partition->leader_end.end_offset.value);
     if (LeavesNothing(log, plan.offset)) {
       // If the leader's log begins above offset 0, it says so to the next fetch.
       resets.push_back({partition, {OffsetReset::Kind::kRestart, Offset{0}}});
@@ -227,6 +231,9 @@ void Truncator::ResetOffsets(const std::vector<LeaderLogEnds>& leader_logs) {
     OffsetReset reset = PlanOffsetReset(leader_start, leader_end, log.local_log_start_offset(), log.log_end_offset());
     if (reset.kind == OffsetReset::Kind::kTruncate && LeavesNothing(log, reset.fetch_offset))
       reset = {OffsetReset::Kind::kRestart, leader_start};
+    SLIP_DEBUG("truncation", partition->name().ToString(), ": from log end offset ", log.log_end_offset().value, " to ",
+               reset.fetch_offset.value, ", because the leader's log starts at ", leader_start.value, " and ends at ",
+               leader_end.value);
     resets.push_back({partition, reset});
   }
   MakeResets(resets);

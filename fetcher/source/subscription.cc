@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "fetcher/client/selection.h"
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "session/backoff.h"
 
@@ -109,6 +110,7 @@ asio::awaitable<absl::Status> Subscription::Run(Events& events, bool needs_topic
 
     const absl::Status handled = co_await events.OnRefresh(update);
     own_failures = handled.ok() ? 0 : own_failures + 1;
+    if (!handled.ok()) SLIP_DEBUG("retry", "with the next metadata, after: ", handled.message());
     if (!handled.ok() || !is_settled()) schedule_.Want();
     const auto is_read = [&events](const TopicPartition& partition) { return events.IsRead(partition); };
     if (update.status.ok() && !is_stopped()) reporter_.ReportIfAny(leaderless_.Look(metadata(), clock_.Now(), is_read));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "log/check.h"
+#include "log/debug_log.h"
 
 namespace slipstream {
 namespace {
@@ -65,6 +66,7 @@ void FetcherScaling::Measure(const LeaderLoad& load, TimePoint now) {
 ScalingStep FetcherScaling::BecomeTwo(TimePoint now) {
   SLIP_CHECK(state_ == State::kOne);
   state_ = State::kTwo;
+  SLIP_DEBUG("decision", "a second fetcher thread starts, because the first is busy with a backlog");
   useful_at_ = now;
   return Share(now);
 }
@@ -72,6 +74,7 @@ ScalingStep FetcherScaling::BecomeTwo(TimePoint now) {
 ScalingStep FetcherScaling::BecomeOne(TimePoint next_share_at) {
   SLIP_CHECK(state_ == State::kTwo);
   state_ = State::kOne;
+  SLIP_DEBUG("decision", "the second fetcher thread ends, because it no longer helps");
   next_share_at_ = std::max(next_share_at_, next_share_at);
   return ScalingStep::kEndSecond;
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "log/debug_log.h"
 #include "session/backoff.h"
 
 namespace slipstream {
@@ -139,6 +140,11 @@ void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPo
   if (tasks_.cancelled() || !search.is_newest()) return;
   const bool may_pass = IsRetriable(position.status());
   if (!may_pass) searched.evidence = position.ok() ? EvidenceIn(*position) : CopyEvidence::kUnreadable;
+  if (position.ok())
+    SLIP_DEBUG("decision", searched.partition.source.ToString(), ": source offset ", position->source_next.value,
+               " goes to target offset ", position->target_end.value, "; ", DescribeEvidence(searched.evidence));
+  else
+    SLIP_DEBUG("retry", searched.partition.source.ToString(), ": no position: ", position.status().message());
   const bool is_own = searched.partition.state() == MirrorState::kFindingPosition;
   if (may_pass && (is_own || searched.partition.state() == MirrorState::kElsewhere)) NoteFailure();
   if (!is_own) return;

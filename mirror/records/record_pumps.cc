@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "log/debug_log.h"
 #include "mirror/records/thread_balance.h"
 
 namespace slipstream {
@@ -165,6 +166,7 @@ asio::awaitable<void> RecordPumps::Balance() {
         for (auto& [name, placed] : placed_) placed.bytes_before = placed.partition->bytes;
       continue;
     }
+    SLIP_DEBUG("decision", "partitions move to another thread, because one of ", work.size(), " threads is busy");
     co_await Relieve(*relief);
     has_rates = false;
   }

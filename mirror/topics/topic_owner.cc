@@ -108,4 +108,36 @@ UntouchedReason WhyUntouched(Ownership owner, const std::string& topic) {
   }
 }
 
+const char* DescribeEvidence(CopyEvidence evidence) {
+  switch (evidence) {
+    case CopyEvidence::kUnknown: return "the search has not ended";
+    case CopyEvidence::kUnreadable: return "the target cannot be read";
+    case CopyEvidence::kEmpty: return "the target never had a record";
+    case CopyEvidence::kNoRecords: return "the target has no records now";
+    case CopyEvidence::kCopy: return "a checkpoint or equal records show a copy";
+    case CopyEvidence::kEndsAtStart: return "the target ends where the source begins";
+    case CopyEvidence::kAfterGap: return "the source has deleted the records to compare";
+    case CopyEvidence::kAppended: return "--start-at says where to continue";
+    case CopyEvidence::kForeign: return "the target's records do not match";
+  }
+  return "";
+}
+
+const char* DescribeOwnership(Ownership owner) {
+  switch (owner) {
+    case Ownership::kUndecided: return "waiting for its claim or its positions";
+    case Ownership::kNeedsPolicy: return "waiting for its cleanup.policy";
+    case Ownership::kOwn: return "writing, because it is this source's copy";
+    case Ownership::kEmpty: return "writing, because it is empty";
+    case Ownership::kMatched: return "writing, because its last records match";
+    case Ownership::kMerged: return "appending, because a flag names it";
+    case Ownership::kOtherSource: return "not writing, because another source claims it";
+    case Ownership::kForeign: return "not writing, because it has other records";
+    case Ownership::kUnreadable: return "not writing, because it cannot be read";
+    case Ownership::kUnproven: return "not writing, because nothing shows that it is a copy";
+    case Ownership::kCompacted: return "not writing, because it is compacted and may have other keys";
+  }
+  return "";
+}
+
 }  // namespace slipstream

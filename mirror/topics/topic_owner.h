@@ -24,6 +24,7 @@ enum class CopyEvidence : uint8_t {
 };
 
 CopyEvidence EvidenceIn(const MirrorPosition& position);
+const char* DescribeEvidence(CopyEvidence evidence);  // for debug lines
 // For a partition that only the target has. A copy has no records there.
 CopyEvidence EvidenceOfFurtherPartition(Offset log_end_offset);
 
@@ -82,6 +83,7 @@ enum class Ownership : uint8_t {
 };
 
 Ownership WhoseTopic(const OwnerFacts& facts);
+const char* DescribeOwnership(Ownership owner);  // for debug lines
 
 // Returns true for a copy that no mirror has noted yet, unless it is known not to be compacted. Only its last records
 // were compared. MirrorMaker 2 copies aborted records, and compaction keeps them in place of the committed values.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "fetcher/client/same_topic.h"
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "mirror/advice.h"
 
@@ -196,6 +197,7 @@ asio::awaitable<TopicPreparer::JudgedTopics> TopicPreparer::Judge(const Mirrored
   for (const auto& [from, to] : open) {
     const OwnerFacts& known = facts.at(to);
     JudgedTopic& topic = judged[from] = {.to = to, .owner = WhoseTopic(known), .partitions = known.partitions};
+    SLIP_DEBUG("decision", "topic ", to, " of the target: ", DescribeOwnership(topic.owner));
     if (topic.owner == Ownership::kNeedsPolicy)
       topic.waits_for = absl::UnavailableError("the target does not describe the topic's settings yet");
     if (topic.owner == Ownership::kUndecided && known.claim == TopicClaim::kUnavailable) {

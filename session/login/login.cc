@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "log/block_signals.h"
+#include "log/debug_log.h"
 #include "session/backoff.h"
 #include "session/security/wiping_scope.h"
 
@@ -123,6 +124,8 @@ class Login::Renewer : public std::enable_shared_from_this<Renewer> {
     usable_until_ = fetched_at_ + lifetime - std::min(lifetime / 10, kUnusedEndMax);
     renew_at_ = fetched_at_ + (fetched.lifetime ? std::max(lifetime / 2, kRenewalPauseMin) : kReadAgainAfter);
     credential_ = std::make_shared<const Credential>(std::move(fetched));
+    SLIP_DEBUG("login", "got ", credential_->description, "; next renewal in ",
+               std::chrono::duration_cast<std::chrono::seconds>(renew_at_ - fetched_at_).count(), " s");
     error_ = absl::OkStatus();
     failures_ = 0;
     if (!std::exchange(is_reported_, false)) return std::nullopt;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/check.h"
+#include "log/debug_log.h"
 #include "log/kernel_random.h"
 #include "session/backoff.h"
 #include "session/producer/batch_sender_state.h"
@@ -294,6 +295,8 @@ void BatchSender::Reject(const std::shared_ptr<Partition>& partition, uint64_t n
       config_.owner_finds_position && outcome.error == KafkaError::kPolicyViolation && outcome.why != kRefusedByLink;
   const bool may_pass = IsRetriable(outcome.error) || is_throttled;
   if (is_first && (!may_pass || batch.failures++ >= config_.retries || may_be_doubled)) partition->refusal = outcome;
+  SLIP_DEBUG("retry", partition->name.ToString(), ": a batch was not written: ", KafkaErrorName(outcome.error),
+             partition->refusal ? "; it is not sent again" : "; it is sent again");
   if (NeedsMetadataRefresh(outcome.error)) NeedMetadata();
 }
 

@@ -68,6 +68,7 @@ struct SecurityConfig {
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;
   TlsConfig tls;
   SaslConfig sasl;
+  std::string written_in = "a --config file";  // for advice: where the user sets all this
 
   bool uses_tls() const { return protocol == SecurityProtocol::kSsl || protocol == SecurityProtocol::kSaslSsl; }
   bool uses_sasl() const {

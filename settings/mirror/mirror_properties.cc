@@ -323,6 +323,7 @@ class FlowReader {
     absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(TakeSecurity(name));
     if (!security.ok()) return Annotate(security.status(), absl::StrCat(file_.path(), ": cluster ", name));
     cluster.client.security = *std::move(security);
+    cluster.client.security.written_in = absl::StrCat("the --config file, with '", name, ".' before it");
     RenewRefusedPassword(cluster.client.security, {.path = file_.path(), .prefixes = {"", name + "."}});
     SLIP_RETURN_IF_ERROR(Annotate(CheckListenerProtocols(servers, cluster.client.security), file_.path()));
     return cluster;

@@ -39,7 +39,7 @@ TEST_F(ConnectionTest, AWrongPortIsNamedForWhatItIs) {
   for (const auto& [begin, what] : kinds) {
     std::array<std::byte, 4> bytes;
     std::ranges::transform(std::span(begin).first(4), bytes.begin(), [](int value) { return std::byte(value); });
-    EXPECT_THAT(DescribeWrongPort(bytes, 1000), HasSubstr(what));
+    EXPECT_THAT(DescribeWrongPort(bytes, 1000, "a --config file"), HasSubstr(what));
   }
   script_ = {[&](const RequestHeader&) { return SizePrefix(0x15030300); }};
   ExpectLost(Open(), absl::StatusCode::kDataLoss, "TLS");

@@ -7,7 +7,9 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 
+#include "log/debug_log.h"
 #include "settings/follow_options.h"
+#include "settings/log_level.h"
 #include "settings/printable.h"
 #include "tool/flag_checks.h"
 #include "tool/output/json_line.h"
@@ -28,6 +30,7 @@ struct LevelNames {
 
 LevelNames NamesOf(LogLevel level) {
   switch (level) {
+    case LogLevel::kDebug: return {"DEBUG", "debug", 7};
     case LogLevel::kInfo: return {"INFO", "info", 6};
     case LogLevel::kWarning: return {"WARNING", "warning", 4};
     case LogLevel::kError: return {"ERROR", "error", 3};
@@ -60,7 +63,8 @@ std::string PartitionsFirst(const std::vector<TopicPartition>& partitions, absl:
 std::string FormatLogLine(const LogLine& line, LogFormat format, std::chrono::system_clock::time_point now) {
   const std::string text = Printable(line.text);
   switch (format) {
-    case LogFormat::kPlain: return absl::StrCat("slipstream: ", text, "\n");
+    case LogFormat::kPlain:
+      return absl::StrCat("slipstream: ", line.level == LogLevel::kDebug ? "debug: " : "", text, "\n");
     case LogFormat::kText:
       return absl::StrCat(JsonTime(now), " ", NamesOf(line.level).text, " ", PartitionsFirst(line.partitions, text),
                           "\n");
@@ -89,6 +93,28 @@ void ApplyLogFlags(const LogFlags& flags) {
                   : flags.format == "journald" ? LogFormat::kJournald
                                                : LogFormat::kPlain;
   if (flags.quiet) (void)!std::freopen("/dev/null", "w", stdout);
+}
+
+void AddLogLevelFlags(CLI::App& command) {
+  if (command.get_option_no_throw("--log-level") == nullptr)
+    command.add_option("--log-level")
+        ->description(kLogLevelHelp)
+        ->type_name("TEXT")
+        ->transform(OneOf({"info", "debug"}));
+  for (CLI::App* const subcommand : command.get_subcommands({})) AddLogLevelFlags(*subcommand);
+}
+
+std::string GivenLogLevel(const CLI::App& command) {
+  for (const CLI::App* const subcommand : command.get_subcommands())
+    if (std::string level = GivenLogLevel(*subcommand); !level.empty()) return level;
+
+  const CLI::Option* const flag = command.get_option_no_throw("--log-level");
+  return flag == nullptr || flag->empty() ? "" : flag->results().back();
+}
+
+void ApplyLogLevel(const std::string& level) {
+  if (level == "debug")
+    SetDebugSink([](absl::string_view line) { PrintLogLine({.text = line, .level = LogLevel::kDebug}); });
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-// The lines on stderr, and the flags --log-format and --quiet, which change them.
+// The lines on stderr, and the flags --log-format, --log-level and --quiet, which change them.
 #pragma once
 
 #include <absl/strings/string_view.h>
@@ -14,7 +14,7 @@
 
 namespace slipstream {
 
-enum class LogLevel { kInfo, kWarning, kError };
+enum class LogLevel { kDebug, kInfo, kWarning, kError };
 
 enum class LogFormat {
   kPlain,     // "slipstream: orders-0: ..."
@@ -42,5 +42,12 @@ struct LogFlags {
 void AddLogFlags(CLI::App& command, LogFlags& flags);
 // Call it before there are other threads. `quiet` closes stdout.
 void ApplyLogFlags(const LogFlags& flags);
+
+// Gives --log-level to `command` and to each subcommand that lacks it.
+void AddLogLevelFlags(CLI::App& command);
+// Returns the value of the last --log-level of a parsed command line; "": there is none.
+std::string GivenLogLevel(const CLI::App& command);
+// Turns the debug lines on if `level` is "debug".
+void ApplyLogLevel(const std::string& level);
 
 }  // namespace slipstream
