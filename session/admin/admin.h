@@ -143,9 +143,6 @@ class Admin {
   // over several connections, and keep no order.
   Result<std::vector<RefusedPartition>> CommitOffsets(std::string group, std::vector<OffsetCommitTopic> offsets,
                                                       bool keep = false);
-  // Commits offsets whose metadata must last for ten years. Each topic is stored whole or not at all, and one that is
-  // refused keeps no other out. `what` is for GroupRefusal.
-  asio::awaitable<absl::Status> StoreNotes(std::string group, std::vector<OffsetCommitTopic> topics, std::string what);
 
   // --- producers and brokers (admin.cc)
   // `broker`: -1 is any. kAborted: the broker has no ids yet.

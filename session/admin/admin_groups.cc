@@ -303,14 +303,4 @@ Admin::Result<std::vector<RefusedPartition>> Admin::CommitOffsets(std::string gr
   co_return refused;
 }
 
-asio::awaitable<absl::Status> Admin::StoreNotes(std::string group, std::vector<OffsetCommitTopic> topics,
-                                                std::string what) {
-  absl::Status result;
-  for (std::vector<OffsetCommitTopic>& some : DivideAmongRequests(std::move(topics))) {
-    SLIP_CO_ASSIGN_OR_RETURN(const auto refusals, co_await CommitOffsets(group, std::move(some), /*keep=*/true));
-    for (const RefusedPartition& refused : refusals) KeepIncomplete(GroupRefusal(group, what, refused.error), result);
-  }
-  co_return result;
-}
-
 }  // namespace slipstream
