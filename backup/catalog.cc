@@ -1,13 +1,16 @@
 #include "backup/catalog.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <numeric>
 
 #include "backup/format/backup_file.h"
 #include "backup/format/lost_entries.h"
+#include "backup/store/failed_reads.h"
 #include "log/check.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
@@ -21,8 +24,7 @@ constexpr size_t kCatalogDecodesAtOnce = 2;  // each takes several times the mem
 constexpr int64_t kEntriesPerStateMax = 200, kIntervalsPerState = 60;
 constexpr size_t kRangesPerStateMax = 50'000;
 constexpr int64_t kEntriesCheckedMax = 2000;
-
-bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
+constexpr std::ptrdiff_t kArchivedNamedMax = 3;
 
 std::vector<int64_t> NumbersBetween(int64_t after, int64_t last) {
   std::vector<int64_t> numbers(static_cast<size_t>(std::max<int64_t>(last - after, 0)));
@@ -55,12 +57,14 @@ absl::StatusOr<Catalog> Catalog::Open(ObjectStore& store) {
 
 absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::string& cluster_id) {
   const absl::StatusOr<std::string> named = ReadBackupFile(store);
-  if (!named.ok() && !absl::IsNotFound(named.status())) return named.status();
+  if (!named.ok() && !IsLost(named.status())) return named.status();
   if (named.ok() && *named != cluster_id) return OtherClusterInBackup(store, *named, cluster_id);
   Catalog catalog(store);
   SLIP_RETURN_IF_ERROR(catalog.Load());
   const EntryHeader& last = catalog.head_.header;
   const bool has_whole_entry = !last.writer.id.empty();
+  if (!has_whole_entry && absl::IsDataLoss(named.status())) return named.status();
+  if (!catalog.damage().ok()) SLIP_RETURN_IF_ERROR(catalog.CheckNothingIsArchived());
   if (!has_whole_entry && !named.ok() && !catalog.damage().ok()) {
     SLIP_RETURN_IF_ERROR(CheckThatNoKeyIsNeeded(store));
     return Annotate(catalog.damage(), "this may be another program's place, so choose another --to");
@@ -78,7 +82,7 @@ absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::str
         return OpenOrCreate(store, cluster_id);
     SLIP_RETURN_IF_ERROR(place);
   }
-  if (named.ok()) return catalog;
+  if (!absl::IsNotFound(named.status())) return catalog;  // the scrub reports a damaged one
   const absl::Status created = CreateBackupFile(store, cluster_id);
   if (absl::IsAlreadyExists(created)) return OpenOrCreate(store, cluster_id);  // another writer was faster
   if (!created.ok()) return created;
@@ -148,7 +152,19 @@ absl::Status Catalog::Replay(int64_t last, CatalogHead& head,
 }
 
 absl::StatusOr<CatalogEntry> Catalog::Read(const char* folder, int64_t number) const {
-  return Decode(folder, number, store_->Read(NumberedName(folder, number)), EntryDetail::kAll);
+  const absl::StatusOr<std::string> bytes = store_->Read(NumberedName(folder, number));
+  if (IsArchived(bytes.status())) archived_.insert(NumberedName(folder, number));
+  return Decode(folder, number, bytes, EntryDetail::kAll);
+}
+
+absl::Status Catalog::CheckNothingIsArchived() const {
+  if (archived_.empty()) return absl::OkStatus();
+  const std::ptrdiff_t named = std::min(std::ssize(archived_), kArchivedNamedMax), more = std::ssize(archived_) - named;
+  return absl::UnauthenticatedError(
+      absl::StrCat("a part of the catalog of ", store_->location(),
+                   " is archived: ", absl::StrJoin(archived_.begin(), std::next(archived_.begin(), named), ", "),
+                   more > 0 ? absl::StrCat(", and ", more, " more that `backup list --all` shows") : "", ". ",
+                   kArchivedCatalogAdvice));
 }
 
 absl::StatusOr<CatalogEntry> Catalog::Decode(const char* folder, int64_t number,
@@ -171,6 +187,9 @@ absl::Status Catalog::ReadEach(const char* folder, const std::vector<int64_t>& n
     const size_t count = std::min(kCatalogReadsAtOnce, numbers.size() - first);
     std::vector<absl::StatusOr<std::string>> bytes(count);
     InParallel(count, count, [&](size_t i) { bytes[i] = store_->Read(NumberedName(folder, numbers[first + i])); });
+    for (size_t i = 0; i < count; ++i)
+      if (IsArchived(bytes[i].status())) archived_.insert(NumberedName(folder, numbers[first + i]));
+
     std::vector<absl::StatusOr<CatalogEntry>> entries(count);
     InParallel(count, kCatalogDecodesAtOnce,
                [&](size_t i) { entries[i] = Decode(folder, numbers[first + i], bytes[i], detail); });
@@ -250,13 +269,14 @@ absl::Status Catalog::ForEachRestorePoint(int64_t after, int64_t last,
   });
 }
 
-absl::StatusOr<std::vector<int64_t>> Catalog::FindLost(const char* folder, const std::vector<int64_t>& numbers) const {
-  std::vector<int64_t> lost;
+absl::StatusOr<std::vector<CatalogDamage>> Catalog::FindLost(const char* folder,
+                                                             const std::vector<int64_t>& numbers) const {
+  std::vector<CatalogDamage> lost;
   auto number = numbers.begin();
   const auto note = [&](absl::StatusOr<CatalogEntry>& entry) {
     const int64_t read = *number++;
     if (!IsLost(entry.status())) return entry.status();
-    lost.push_back(read);
+    lost.push_back({read, entry.status()});
     return absl::OkStatus();
   };
   SLIP_RETURN_IF_ERROR(ReadEach(folder, numbers, note, EntryDetail::kWithoutRanges));
@@ -271,15 +291,8 @@ absl::StatusOr<CatalogDamage> Catalog::FindNewestDamage() const {
   std::vector<int64_t> numbers = NumbersBetween(std::max(missing, last - kEntriesCheckedMax), last);
   if (missing >= first) numbers.insert(numbers.begin(), missing);
 
-  CatalogDamage damage;
-  auto number = numbers.begin();
-  const auto note = [&](absl::StatusOr<CatalogEntry>& entry) {
-    const int64_t read = *number++;
-    if (!IsLost(entry.status())) return entry.status();
-    damage = {read, entry.status()};
-    return absl::OkStatus();
-  };
-  SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, numbers, note, EntryDetail::kWithoutRanges));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<CatalogDamage> lost, FindLost(kLogFolder, numbers));
+  CatalogDamage damage = lost.empty() ? CatalogDamage() : lost.back();
   if (unread_state_ > damage.number) damage = {unread_state_, Read(kStateFolder, unread_state_).status()};
   return damage;
 }

@@ -6,6 +6,7 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,9 @@
 namespace slipstream {
 
 Timestamp TimeOf(const ObjectStore& store);
+
+inline constexpr char kArchivedCatalogAdvice[] =
+    "Retrieve archived objects with `aws s3api restore-object`, and let the bucket archive only data/";
 
 enum class CatalogPart : uint8_t {
   kState,
@@ -35,13 +39,18 @@ class Catalog {
   // Reads the newest state and the entries after it. kNotFound: the store has no backup. `store` outlives the result.
   static absl::StatusOr<Catalog> Open(ObjectStore& store);
   // Begins a backup if the store has none. kFailedPrecondition: it has one of another cluster, or
-  // CheckPlaceOfNewBackup fails. After damage() the next Append stores a state, which ends it.
+  // CheckPlaceOfNewBackup fails. After damage() the next Append stores a state, which ends it. It fails
+  // instead if a retrieval from the archive may end it.
   static absl::StatusOr<Catalog> OpenOrCreate(ObjectStore& store, const std::string& cluster_id);
 
   ObjectStore& store() const { return *store_; }
   const CatalogHead& head() const { return head_; }
   // Not OK: an entry is missing or damaged. head() then has the changes of the others.
   const absl::Status& damage() const { return head_.damage; }
+  // The names of the archived entries and states that calls have met so far. They count as lost.
+  const std::set<std::string>& archived() const { return archived_; }
+  // Returns kUnauthenticated, which names the first few of them; OK if there are none.
+  absl::Status CheckNothingIsArchived() const;
   // A prune has deleted the restore points before that of this state, or has begun to. 0: none has.
   int64_t oldest_state() const { return oldest_state_; }
   // The later states that prunes have chosen to be the oldest one, rising.
@@ -61,7 +70,7 @@ class Catalog {
   absl::Status ForEachRestorePoint(int64_t after, int64_t last,
                                    absl::FunctionRef<void(const RestorePoint&)> visit) const;
   // Reads these entries or states, and returns those that are missing or damaged.
-  absl::StatusOr<std::vector<int64_t>> FindLost(const char* folder, const std::vector<int64_t>& numbers) const;
+  absl::StatusOr<std::vector<CatalogDamage>> FindLost(const char* folder, const std::vector<int64_t>& numbers) const;
   // Looks for damage that the states hide: lists the entries from oldest_state() on, and reads the newest 2,000. That
   // is more than a backup writes between two prunes.
   absl::StatusOr<CatalogDamage> FindNewestDamage() const;
@@ -104,6 +113,7 @@ class Catalog {
   std::vector<int64_t> horizons_;
   int64_t unread_state_ = 0;  // the newest state, if Load could not read it
   bool wants_state_ = false;
+  mutable std::set<std::string> archived_;
 };
 
 }  // namespace slipstream

@@ -50,7 +50,20 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionMark, lineage, start, end, earlier_e
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RestorePointSummary, time, entry, partitions, partitions_lacking, last_branch,
                                    groups, groups_are_old)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DataObject, name, size, entry, ranges)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DamagedObject, is_missing, ranges)
+
+void to_json(nlohmann::json& json, const DamagedObject& damage) {
+  json = {{"is_missing", damage.is_missing}, {"ranges", damage.ranges}};
+  if (damage.has_bad_sector) json["has_bad_sector"] = true;
+  if (damage.is_archived) json["is_archived"] = true;
+}
+
+void from_json(const nlohmann::json& json, DamagedObject& damage) {
+  json.at("is_missing").get_to(damage.is_missing);
+  json.at("ranges").get_to(damage.ranges);
+  damage.has_bad_sector = json.value("has_bad_sector", false);
+  damage.is_archived = json.value("is_archived", false);
+}
+
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ScrubNote, read_to, damaged)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupWriter, first_entry, id, host, pid, interval_ms, keep_ms)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupEvent, time, entry, text)

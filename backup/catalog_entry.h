@@ -65,10 +65,12 @@ struct BackupEvent {
   std::string text;
 };
 
-// An object of a kept restore point that the store has lost or changed.
+// An object of a kept restore point that cannot be read. If no flag is set, it has changed.
 struct DamagedObject {
   bool is_missing = false;
   std::vector<uint64_t> ranges = {};  // of a data object that has changed: the positions of its lost ranges, rising
+  bool has_bad_sector = false;
+  bool is_archived = false;  // never a data object
   bool operator==(const DamagedObject&) const = default;
 };
 using DamagedObjects = std::map<std::string, DamagedObject>;  // by name

@@ -15,7 +15,8 @@ namespace slipstream {
 
 inline constexpr char kBackupFile[] = "backup.json";
 inline constexpr char kLogFolder[] = "log/", kStateFolder[] = "state/", kHorizonFolder[] = "horizon/",
-                      kPrunedFolder[] = "pruned/", kDataFolder[] = "data/", kKeysFolder[] = "keys/";
+                      kPrunedFolder[] = "pruned/", kDataFolder[] = "data/", kKeysFolder[] = "keys/",
+                      kDamagedFolder[] = "damaged/";
 inline constexpr size_t kKeyIdDigits = 16;
 
 // Returns a name such as "log/00000000000000004711".

@@ -1,6 +1,7 @@
 #include "backup/prune.h"
 
 #include <absl/container/flat_hash_set.h>
+#include <absl/functional/function_ref.h>
 #include <absl/strings/str_cat.h>
 
 #include <mutex>
@@ -22,8 +23,9 @@ namespace {
 
 constexpr size_t kDeletesAtOnce = 8;
 
-absl::Status NothingIsDeleted(const absl::Status& why) {
-  return absl::IsDataLoss(why) ? Annotate(why, "nothing is deleted") : why;
+absl::Status NothingIsDeleted(const Catalog& catalog, const absl::Status& why) {
+  if (!absl::IsDataLoss(why)) return why;
+  return Annotate(catalog.archived().empty() ? why : catalog.CheckNothingIsArchived(), "nothing is deleted");
 }
 
 // Without backup.json the place may be somebody else's by now, or hold the objects of two backups.
@@ -85,16 +87,19 @@ absl::StatusOr<Garbage> FindGarbage(const Catalog& catalog, int64_t horizon, con
   for (const StoredObject& object : stored) {
     const std::optional<int64_t> writer = FirstEntryOfWriter(object.name);
     if (!writer || needed.contains(object.name)) continue;
-    // Once a later writer has begun, an earlier one can store no entry for its objects.
-    if (unneeded.contains(object.name) || *writer < catalog.head().header.writer.first_entry)
-      garbage.objects.push_back(object);
+    // Once a later writer has begun, an earlier one can store no entry for its objects. But an archived state may name
+    // them.
+    const bool is_left_over = *writer < catalog.head().header.writer.first_entry && catalog.archived().empty();
+    if (unneeded.contains(object.name) || is_left_over) garbage.objects.push_back(object);
   }
   return garbage;
 }
 
 absl::Status CreateNote(ObjectStore& store, const std::string& name, nlohmann::json fields) {
   fields["format"] = kBackupFormat;
-  const absl::Status created = CreateCatalogObject(store, name, JsonText(fields));
+  const std::string text = JsonText(fields);
+  const absl::string_view content = text;
+  const absl::Status created = store.Create(name, {&content, 1}, ObjectKind::kPruneNote);
   return absl::IsAlreadyExists(created) ? absl::OkStatus() : created;  // another prune was faster
 }
 
@@ -117,19 +122,47 @@ absl::Status BeginDeletion(ObjectStore& store, int64_t state, Timestamp now) {
   return CreateNote(store, NumberedName(kPrunedFolder, state), {{"time", now}});
 }
 
-// Deletes the data objects first: if that is interrupted, the states still say that nobody needs them.
-absl::Status DeleteGarbage(ObjectStore& store, int64_t oldest_state, const Garbage& garbage) {
+absl::Status DeleteBefore(ObjectStore& store, const char* folder, int64_t oldest_state) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> numbers, ListNumbers(store, folder));
   std::vector<std::string> names;
+  for (const int64_t number : numbers)
+    if (number < oldest_state) names.push_back(NumberedName(folder, number));
+  return DeleteAll(store, names);
+}
+
+absl::Status DeleteDataAndEntries(ObjectStore& store, int64_t oldest_state, const Garbage& garbage) {
+  std::vector<std::string> names;
+  names.reserve(garbage.objects.size());
   for (const StoredObject& object : garbage.objects) names.push_back(object.name);
-  SLIP_RETURN_IF_ERROR(DeleteAll(store, std::exchange(names, {})));
-  for (const char* folder : {kLogFolder, kHorizonFolder, kPrunedFolder}) {
-    SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> numbers, ListNumbers(store, folder));
-    for (const int64_t number : numbers)
-      if (number < oldest_state) names.push_back(NumberedName(folder, number));
-  }
-  SLIP_RETURN_IF_ERROR(DeleteAll(store, std::exchange(names, {})));
+  SLIP_RETURN_IF_ERROR(DeleteAll(store, names));
+  return DeleteBefore(store, kLogFolder, oldest_state);
+}
+
+// Deletes the states last: after an interruption they still say that nobody needs the data objects.
+absl::Status DeleteGarbage(ObjectStore& store, int64_t oldest_state, const Garbage& garbage) {
+  SLIP_RETURN_IF_ERROR(DeleteDataAndEntries(store, oldest_state, garbage));
+  for (const char* folder : {kHorizonFolder, kPrunedFolder})
+    SLIP_RETURN_IF_ERROR(DeleteBefore(store, folder, oldest_state));
+  DeleteBefore(store, kDamagedFolder, oldest_state).IgnoreError();  // readers pass these anyway
+
+  std::vector<std::string> names;
+  names.reserve(garbage.states.size());
   for (const int64_t state : garbage.states) names.push_back(NumberedName(kStateFolder, state));
   return DeleteAll(store, names);
+}
+
+// Calls `write`. If the disk is full, deletes what is due anyway, and calls it again. After a crash in between, the due
+// restore points count as damaged until the next prune.
+absl::Status WriteWithRoom(ObjectStore& store, int64_t oldest_state, const absl::StatusOr<Garbage>& due,
+                           absl::FunctionRef<absl::Status()> write) {
+  absl::Status written = write();
+  if (absl::IsResourceExhausted(written) && due.ok()) {
+    SLIP_RETURN_IF_ERROR(DeleteDataAndEntries(store, oldest_state, *due));
+    written = write();
+  }
+  if (!absl::IsResourceExhausted(written)) return written;
+  return absl::ResourceExhaustedError(
+      absl::StrCat(written.message(), "; to make room at once, prune with --grace 0, or with a shorter --keep too"));
 }
 
 absl::Status WriteHorizons(ObjectStore& store, const PrunePlan& plan) {
@@ -168,6 +201,10 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
   SLIP_ASSIGN_OR_RETURN(const PruneFacts facts, ReadPruneFacts(catalog));
   const PrunePlan plan = PlanPrune(facts, keep, options.grace);
   SLIP_ASSIGN_OR_RETURN(const CatalogDamage damage, catalog.FindNewestDamage());
+  // Only the backup can store entries, so a note makes its next search read this one. The prune fails below anyway.
+  if (!damage.status.ok() && damage.number >= plan.oldest_state && !options.dry_run)
+    CreateNote(store, NumberedName(kDamagedFolder, damage.number), nlohmann::json::object()).IgnoreError();
+
   SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> stored, store.List(kDataFolder, ""));
   SLIP_ASSIGN_OR_RETURN(const Garbage marked, FindGarbage(catalog, plan.horizon, damage, stored));
   // Damage among the marked restore points delays the deletion until it is among those that go.
@@ -176,9 +213,10 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
 
   absl::Status failure = due.status();
   if (!options.dry_run) {
-    SLIP_RETURN_IF_ERROR(WriteHorizons(store, plan));
+    SLIP_RETURN_IF_ERROR(WriteWithRoom(store, plan.oldest_state, due, [&] { return WriteHorizons(store, plan); }));
     if (failure.ok() && plan.oldest_state > facts.oldest_state)
-      failure = BeginDeletion(store, plan.oldest_state, facts.now);
+      failure = WriteWithRoom(store, plan.oldest_state, due,
+                              [&] { return BeginDeletion(store, plan.oldest_state, facts.now); });
     if (failure.ok()) failure = DeleteGarbage(store, plan.oldest_state, *due);
   }
   const Garbage nothing;
@@ -194,7 +232,7 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
                      .deletion_at = gone < plan.deleted && !plan.is_held ? facts.now : plan.deletion_at,
                      .is_held = plan.is_held,
                      .withdrawn = plan.withdrawn.size(),
-                     .failure = NothingIsDeleted(failure)};
+                     .failure = NothingIsDeleted(catalog, failure)};
 }
 
 }  // namespace
@@ -205,7 +243,7 @@ absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& 
   if (!options.keep && of_backup.count() < 0)
     return absl::InvalidArgumentError("the backup was written without --keep, so say how long to keep: --keep 30d");
   absl::StatusOr<PruneResult> result = PruneCatalog(catalog, options.keep.value_or(of_backup), options);
-  if (!result.ok()) return NothingIsDeleted(result.status());
+  if (!result.ok()) return NothingIsDeleted(catalog, result.status());
   return result;
 }
 

@@ -38,7 +38,7 @@ struct PruneResult {
   absl::Status failure;   // why `deleted` is empty, although the restore points are marked; some objects may be gone
 };
 
-// Blocks. kDataLoss: backup.json or a kept part of the catalog is damaged, and nothing has changed. kInvalidArgument:
+// Blocks. kDataLoss: backup.json or a kept part of the catalog is damaged, and nothing is deleted. kInvalidArgument:
 // nobody has said how long to keep.
 absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& options);
 

@@ -11,6 +11,7 @@
 #include "backup/format/backup_file.h"
 #include "backup/restore_plan.h"
 #include "backup/scrub/object_check.h"
+#include "backup/store/failed_reads.h"
 #include "log/crc32c.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
@@ -33,9 +34,37 @@ absl::Status CheckNotStopped(const DamageOptions& options) {
   return options.stop != nullptr && *options.stop ? absl::CancelledError("interrupted") : absl::OkStatus();
 }
 
+DamagedObject DamageOfRead(const absl::Status& read, bool is_missing) {
+  return {.is_missing = is_missing, .has_bad_sector = IsBadSector(read), .is_archived = IsArchived(read)};
+}
+
+std::string DescribeSpoiled(size_t restore_points, bool is_noted) {
+  if (restore_points == 0) return "No restore point lacks records because of that";
+  const bool is_one = restore_points == 1;
+  if (!is_noted)
+    return absl::StrCat(restore_points, is_one ? " restore point lacks" : " restore points lack", " records");
+  return absl::StrCat("`backup list` shows the ", restore_points,
+                      is_one ? " restore point that lacks" : " restore points that lack", " records");
+}
+
 }  // namespace
 
-absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t restore_points) {
+const char* DescribeDamage(const DamagedObject& damage) {
+  if (damage.is_missing) return "is missing";
+  if (damage.is_archived) return "is archived";
+  return damage.has_bad_sector ? "cannot be read" : "has changed";
+}
+
+absl::Status DamageAsError(const Catalog& catalog, const BackupDamage& damage) {
+  const DamagedObjects& known = catalog.head().scrub.damaged;
+  const bool is_noted = std::ranges::all_of(damage.objects, [&known](const auto& object) {
+    return known.contains(object.first) && known.at(object.first) == object.second;
+  });
+  return DamageAsError(catalog.store().location(), damage.objects, damage.restore_points.size(), is_noted);
+}
+
+absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t restore_points,
+                           bool is_noted) {
   if (objects.empty()) return absl::OkStatus();
   std::vector<std::string> named;
   for (const auto& [name, damage] : objects) {
@@ -43,17 +72,18 @@ absl::Status DamageAsError(const std::string& location, const DamagedObjects& ob
       named.push_back(absl::StrCat("and ", objects.size() - kDamagedNamedMax, " more"));
       break;
     }
-    named.push_back(absl::StrCat(name == kStateFolder ? "an old object in " : "", name,
-                                 damage.is_missing ? " is missing" : " has changed"));
+    named.push_back(absl::StrCat(name == kStateFolder ? "an old object in " : "", name, " ", DescribeDamage(damage)));
   }
-  const std::string spoiled =
-      restore_points == 0
-          ? "No restore point lacks records because of that"
-          : absl::StrCat("`backup list` shows the ", restore_points,
-                         restore_points == 1 ? " restore point that lacks" : " restore points that lack", " records");
+
   const auto is_key = [](const auto& object) { return absl::StartsWith(object.first, kKeysFolder); };
   std::vector<std::string> sentences = {absl::StrCat(location, " is damaged: ", absl::StrJoin(named, ", "))};
-  if (restore_points > 0 || !std::ranges::all_of(objects, is_key)) sentences.push_back(spoiled);
+  if (restore_points > 0 || !std::ranges::all_of(objects, is_key))
+    sentences.push_back(DescribeSpoiled(restore_points, is_noted));
+  if (std::ranges::any_of(objects, [](const auto& object) { return object.second.is_archived; }))
+    sentences.emplace_back(kArchivedCatalogAdvice);
+  else if (const auto file = objects.find(kBackupFile); file != objects.end() && !file->second.is_missing)
+    sentences.emplace_back("Delete backup.json, and the next start of the backup writes it again");
+  if (!is_noted) sentences.emplace_back(kRecheckAdvice);
   if (std::ranges::any_of(objects, is_key))
     sentences.emplace_back(
         "Bring back the key's earlier version, or run `backup key remove` and `backup key add` for it");
@@ -120,7 +150,7 @@ void DamageSearch::TakeObject(const DataObject& object) {
     return AddDamage(object, {.is_missing = true});
   if (!options_.is_due) {
     if (has_its_size && (known == nullptr || known->is_missing)) return;
-    DamagedObject damage;
+    DamagedObject damage{.has_bad_sector = known != nullptr && known->has_bad_sector};
     for (const StoredRange& range : object.ranges)
       if (range.position + range.size > found->size ||
           (known != nullptr && std::ranges::binary_search(known->ranges, range.position)))
@@ -169,9 +199,9 @@ absl::Status DamageSearch::Confirm(const char* folder, const std::vector<int64_t
     SLIP_RETURN_IF_ERROR(CheckNotStopped(options_));
     const auto begin = numbers.begin() + static_cast<std::ptrdiff_t>(first);
     const auto count = static_cast<std::ptrdiff_t>(std::min(kEntriesBetweenStops, numbers.size() - first));
-    SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> lost, catalog_->FindLost(folder, {begin, begin + count}));
-    for (const int64_t number : lost) {
-      damage_.objects[NumberedName(folder, number)] = {.is_missing = !are_listed};
+    SLIP_ASSIGN_OR_RETURN(const std::vector<CatalogDamage> lost, catalog_->FindLost(folder, {begin, begin + count}));
+    for (const auto& [number, why] : lost) {
+      damage_.objects[NumberedName(folder, number)] = DamageOfRead(why, /*is_missing=*/!are_listed);
       if (absl::string_view(folder) == kLogFolder) losses_.entries.emplace(number, number);
     }
   }
@@ -184,6 +214,10 @@ absl::Status DamageSearch::CheckEntries() {
   std::erase_if(listed, [last](int64_t number) { return number > last; });
   listed.push_back(last + 1);
   const int64_t last_state = catalog_->states().empty() ? 0 : catalog_->states().back();
+  const absl::StatusOr<std::vector<int64_t>> of_prunes = ListNumbers(catalog_->store(), kDamagedFolder);
+  // The bucket's policy may allow only the other folders.
+  if (!absl::IsUnauthenticated(of_prunes.status())) SLIP_RETURN_IF_ERROR(of_prunes.status());
+
   std::vector<int64_t> missing, due;
   int64_t next = first;
   for (const int64_t number : listed) {
@@ -191,7 +225,10 @@ absl::Status DamageSearch::CheckEntries() {
     for (next = std::max(next, number - kMissingEntriesNotedMax); next < number; ++next) missing.push_back(next);
     next = number + 1;
     const std::string name = NumberedName(kLogFolder, number);
-    const bool may_be_lost = options_.known.contains(name) || (number > last_state && !catalog_->damage().ok());
+    const bool is_known =
+        options_.known.contains(name) || (of_prunes.ok() && std::ranges::binary_search(*of_prunes, number));
+    const bool may_be_lost =
+        is_known || catalog_->archived().contains(name) || (number > last_state && !catalog_->damage().ok());
     if (number <= last && (may_be_lost || (options_.is_due && options_.is_due(name)))) due.push_back(number);
   }
   SLIP_RETURN_IF_ERROR(Confirm(kLogFolder, missing, /*are_listed=*/false));
@@ -210,8 +247,11 @@ absl::Status DamageSearch::CheckStates() {
       unread.push_back(number);
   SLIP_RETURN_IF_ERROR(Confirm(kStateFolder, missing, /*are_listed=*/false));
   SLIP_RETURN_IF_ERROR(Confirm(kStateFolder, unread, /*are_listed=*/true));
+  for (const std::string& name : catalog_->archived()) damage_.objects[name] = {.is_archived = true};
+
   // A prune keeps some states before the oldest one, and only the ranges that are not named show that one is lost.
-  if (oldest_ && !losses_.named.HasAllOf(*oldest_->restore_point)) damage_.objects[kStateFolder] = {.is_missing = true};
+  if (oldest_ && catalog_->archived().empty() && !losses_.named.HasAllOf(*oldest_->restore_point))
+    damage_.objects[kStateFolder] = {.is_missing = true};
   return absl::OkStatus();
 }
 
@@ -221,7 +261,7 @@ absl::Status DamageSearch::CheckBackupFile() {
   if (!cluster_id.ok() && !is_missing && !absl::IsDataLoss(cluster_id.status())) return cluster_id.status();
   const std::string& expected = catalog_->head().header.cluster_id;
   if (!cluster_id.ok() || (!expected.empty() && *cluster_id != expected))
-    damage_.objects[kBackupFile] = {.is_missing = is_missing};
+    damage_.objects[kBackupFile] = DamageOfRead(cluster_id.status(), is_missing);
   return absl::OkStatus();
 }
 

@@ -1,4 +1,4 @@
-// Finds the objects that kept restore points need, and that the store has lost or changed. All calls block.
+// Finds the objects that kept restore points need, and that cannot be read. All calls block.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -35,8 +35,19 @@ struct BackupDamage {
   uint64_t archived = 0;                      // data objects that were due, and cannot be read without a retrieval
 };
 
+// Returns words such as "is missing".
+const char* DescribeDamage(const DamagedObject& damage);
+
+// What a command that writes nothing to the store says about new damage.
+inline constexpr char kRecheckAdvice[] =
+    "`backup --recheck` notes the damage, and copies again what the source still has";
+
 // Returns kDataLoss, which names the first few objects; OK if there are none. `restore_points`: how many are spoiled.
-absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t restore_points);
+// `is_noted`: the catalog has these findings, or is about to get them.
+absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t restore_points,
+                           bool is_noted = true);
+// The same for a command that writes nothing to the store.
+absl::Status DamageAsError(const Catalog& catalog, const BackupDamage& damage);
 
 DamagedObjects DamagedKeysOf(const std::vector<ListedKey>& keys);
 

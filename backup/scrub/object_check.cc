@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "backup/store/s3_client.h"
+#include "backup/store/failed_reads.h"
 #include "log/crc32c.h"
 
 namespace slipstream {
@@ -22,9 +22,10 @@ std::optional<DamagedObject> CompareWithCatalog(const DataObject& object, absl::
   return damage;
 }
 
-// An encrypted store returns no byte of an object that is damaged anywhere. Its ranges may still be whole.
-absl::StatusOr<std::optional<DamagedObject>> CheckEachRange(ObjectStore& store, const DataObject& object) {
-  DamagedObject damage;
+// A bad sector, or one changed byte of an encrypted object, fails the whole read. Some ranges may still be intact.
+absl::StatusOr<std::optional<DamagedObject>> CheckEachRange(ObjectStore& store, const DataObject& object,
+                                                            const absl::Status& why) {
+  DamagedObject damage{.has_bad_sector = IsBadSector(why)};
   for (const StoredRange& range : object.ranges) {
     std::string bytes(range.size, '\0');
     const absl::Status read = store.ReadRange(object.name, range.position, bytes);
@@ -47,11 +48,9 @@ absl::StatusOr<std::optional<DamagedObject>> CheckDataBytes(ObjectStore& store, 
     } else if (!absl::IsDataLoss(content.status())) {
       return content.status();
     } else if (is_second) {
-      return CheckEachRange(store, object);
+      return CheckEachRange(store, object, content.status());
     }
   }
 }
-
-bool IsArchived(const absl::Status& read) { return S3CodeOf(read) == "InvalidObjectState"; }
 
 }  // namespace slipstream

@@ -14,7 +14,4 @@ namespace slipstream {
 // those of the store.
 absl::StatusOr<std::optional<DamagedObject>> CheckDataBytes(ObjectStore& store, const DataObject& object);
 
-// Returns true if a read has failed because the store wants the object to be retrieved from its archive first.
-bool IsArchived(const absl::Status& read);
-
 }  // namespace slipstream

@@ -8,22 +8,28 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <mutex>
 #include <set>
 
+#include "backup/object_names.h"
+#include "backup/store/failed_reads.h"
 #include "backup/store/object_content.h"
 #include "backup/store/store_retries.h"
 #include "log/io/file_io.h"
 #include "log/io/make_directory.h"
 #include "log/kernel_random.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
 
 constexpr char kStoreTemporaries[] = ".temporary";
 constexpr std::chrono::hours kStoreTemporaryAgeMax{1};  // an older one is from a writer that was killed
+constexpr int kBadSectorTries = 4;                      // take about half a second
+constexpr int kOtherFilesTriedMax = 8;
 
 // Returns true for the names of NewTemporary, such as "4711-2841905121-93017456", and false for a date.
 bool IsStoreTemporary(absl::string_view name) {
@@ -48,18 +54,19 @@ class DirectoryStore final : public ObjectStore {
 
   absl::Status Create(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
-    return Request([&] {
+    const auto attempt = [&] {
       const std::filesystem::path temporary = NewTemporary();
       const absl::Status created = CreateThrough(temporary, root_ / name, pieces, kind);
       io_.Remove(temporary).IgnoreError();
       return Explained(created);
-    });
+    };
+    return Request(attempt, /*waits_for_room=*/kind != ObjectKind::kPruneNote);
   }
 
   absl::StatusOr<std::string> Read(const std::string& name) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
     absl::StatusOr<std::string> content;
-    SLIP_RETURN_IF_ERROR(Request([&] {
+    SLIP_RETURN_IF_ERROR(RequestRead(name, [&] {
       content = ReadWholeFile(io_, root_ / name, kLargeFileBytesMax);
       return content.status();
     }));
@@ -68,7 +75,7 @@ class DirectoryStore final : public ObjectStore {
 
   absl::Status ReadRange(const std::string& name, uint64_t position, std::span<char> into) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
-    return Request([&]() -> absl::Status {
+    return RequestRead(name, [&]() -> absl::Status {
       SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(root_ / name, OpenMode::kRead));
       return Fill(*file, position, into);
     });
@@ -77,7 +84,7 @@ class DirectoryStore final : public ObjectStore {
   absl::StatusOr<size_t> ReadAtMost(const std::string& name, uint64_t position, std::span<char> into) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
     size_t count = 0;
-    SLIP_RETURN_IF_ERROR(Request([&]() -> absl::Status {
+    SLIP_RETURN_IF_ERROR(RequestRead(name, [&]() -> absl::Status {
       SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(root_ / name, OpenMode::kRead));
       SLIP_ASSIGN_OR_RETURN(count, file->ReadAt(std::as_writable_bytes(into), FilePosition(position)));
       return absl::OkStatus();
@@ -133,16 +140,64 @@ class DirectoryStore final : public ObjectStore {
 
  private:
   // Turns the codes of FileIo into those of ObjectStore.
-  absl::Status Request(absl::FunctionRef<absl::Status()> attempt) {
+  absl::Status Request(absl::FunctionRef<absl::Status()> attempt, bool waits_for_room = true) {
     return retries_.Repeat([&] {
       ++request_count_;
       absl::Status result = attempt();
       if (std::error_code error; !result.ok() && std::filesystem::is_regular_file(root_, error))
         return absl::UnauthenticatedError(absl::StrCat(location_, " is a file; a backup needs a directory"));
+      const bool is_full = TroubleOf(result) == TroubleKind::kDiskFull;
+      if (!waits_for_room && (is_full || absl::IsResourceExhausted(result)))  // the second may be a quota
+        return absl::ResourceExhaustedError(result.message());
+      if (is_full)
+        return absl::UnavailableError(absl::StrCat(result.message(), "; `backup prune --grace 0` can make room"));
       if (absl::IsResourceExhausted(result)) return absl::UnavailableError(result.message());
       if (!absl::IsPermissionDenied(result)) return result;
       return absl::UnauthenticatedError(absl::StrCat(result.message(), "; give this user access to ", location_));
     });
+  }
+
+  absl::Status RequestRead(const std::string& name, absl::FunctionRef<absl::Status()> read) {
+    return Request([&] { return TryRead(root_ / name, read); });
+  }
+
+  // Tells a bad sector (kDataLoss) from a failure of the whole disk (kUnavailable).
+  absl::Status TryRead(const std::filesystem::path& path, absl::FunctionRef<absl::Status()> read) {
+    absl::Status result = read();
+    if (!absl::IsUnavailable(result) || !CanReadOtherThan(path)) return result;
+
+    // A file may have thousands of ranges, so only its first error is worth pauses.
+    result = retries_.RepeatQuietly(HadBadSector(path) ? 1 : kBadSectorTries, read);
+    if (!absl::IsUnavailable(result) || !CanReadOtherThan(path)) return result;
+    result = read();  // the disk may have come back just now
+    if (!absl::IsUnavailable(result)) return result;
+
+    const std::lock_guard lock(bad_files_mutex_);
+    bad_files_.insert(path);
+    return BadSectorError(result);
+  }
+
+  bool HadBadSector(const std::filesystem::path& path) {
+    const std::lock_guard lock(bad_files_mutex_);
+    return bad_files_.contains(path);
+  }
+
+  bool CanReadOtherThan(const std::filesystem::path& failed) {
+    const auto can_read = [&](const std::filesystem::path& path) {
+      if (path == failed) return false;
+      const absl::StatusOr<std::unique_ptr<File>> file = io_.Open(path, OpenMode::kRead);
+      if (!file.ok()) return false;
+      ::posix_fadvise((*file)->descriptor(), 0, 0, POSIX_FADV_DONTNEED);  // a cached page says nothing about the disk
+      std::array<char, 1> first_byte{};
+      return Fill(**file, 0, first_byte).ok();
+    };
+    if (can_read(root_ / kBackupFile)) return true;
+
+    std::error_code error;
+    std::filesystem::directory_iterator entry(root_ / kLogFolder, error);
+    for (int i = 0; i < kOtherFilesTriedMax && !error && entry != end(entry); ++i, entry.increment(error))
+      if (can_read(entry->path())) return true;
+    return false;
   }
 
   // For a writer, kNotFound says nothing about an object.
@@ -190,7 +245,8 @@ class DirectoryStore final : public ObjectStore {
     absl::Status named = NameWithoutReplacing(temporary, path);
     if (absl::IsUnimplemented(named))
       named = io_.Exists(path) ? absl::AlreadyExistsError("") : io_.Rename(temporary, path);
-    SLIP_RETURN_IF_ERROR(absl::IsAlreadyExists(named) ? Compare(path, pieces) : named);
+    if (absl::IsAlreadyExists(named)) named = TryRead(path, [&] { return Compare(path, pieces); });
+    SLIP_RETURN_IF_ERROR(IsBadSector(named) ? ObjectHasOtherContent(path.string()) : named);
     return io_.SyncDirectory(path.parent_path());
   }
 
@@ -208,7 +264,20 @@ class DirectoryStore final : public ObjectStore {
     return count == into.size() ? absl::OkStatus() : ObjectEndsEarly(file.path().string(), position + into.size());
   }
 
-  absl::Status Collect(const std::string& folder, const std::string& after, std::vector<StoredObject>& objects) const {
+  // A file whose inode is on a bad sector gets size 0.
+  absl::Status CollectFile(const std::filesystem::path& path, const std::string& name,
+                           std::vector<StoredObject>& objects) {
+    uint64_t size = 0;
+    const absl::Status found = TryRead(path, [&] {
+      std::error_code error;
+      size = std::filesystem::file_size(path, error);
+      return error ? ErrnoToStatus(error.value(), "list", path) : absl::OkStatus();
+    });
+    if (found.ok() || IsBadSector(found)) objects.push_back({name, found.ok() ? size : 0});
+    return IsLost(found) ? absl::OkStatus() : found;
+  }
+
+  absl::Status Collect(const std::string& folder, const std::string& after, std::vector<StoredObject>& objects) {
     std::error_code error;
     for (std::filesystem::directory_iterator entry(root_ / folder, error), end; !error && entry != end;
          entry.increment(error)) {
@@ -217,7 +286,7 @@ class DirectoryStore final : public ObjectStore {
       if (entry->is_directory(error)) {
         SLIP_RETURN_IF_ERROR(Collect(name + "/", after, objects));
       } else if (!error && name > after && entry->is_regular_file(error)) {
-        if (const uint64_t size = entry->file_size(error); !error) objects.push_back({name, size});
+        SLIP_RETURN_IF_ERROR(CollectFile(entry->path(), name, objects));
       }
       if (error && error.value() != ENOENT) break;  // ENOENT: it was deleted meanwhile
     }
@@ -243,6 +312,8 @@ class DirectoryStore final : public ObjectStore {
   std::atomic<uint64_t> request_count_ = 0;
   std::mutex folders_mutex_;
   std::set<std::filesystem::path> durable_folders_;
+  std::mutex bad_files_mutex_;
+  std::set<std::filesystem::path> bad_files_;
 };
 
 }  // namespace

@@ -17,6 +17,7 @@ namespace slipstream {
 struct StoredObject {
   std::string name;  // below the prefix: "log/00000000000000004711"
   uint64_t size = 0;
+  bool may_be_archived = false;  // by its storage class; only a read shows whether it was retrieved
 };
 
 // Probe always uses the same names, so a writer without the right to delete leaves at most these behind.
@@ -25,7 +26,8 @@ inline constexpr std::array<const char*, 3> kProbeObjects = {"probe/condition", 
                                                              "probe/wrong-checksum"};
 
 // Only objects with records get the user's storage class: the others are small and are read at every start.
-enum class ObjectKind { kCatalog, kRecords };
+// The note of a prune does not wait for room in a directory: Create returns kResourceExhausted.
+enum class ObjectKind { kCatalog, kRecords, kPruneNote };
 
 // Every call blocks, and any thread may call at any time. A call repeats its request after failures that may pass, for
 // as long as StoreOptions say. Errors name the object and the remedy:
@@ -40,7 +42,8 @@ class ObjectStore {
   // response to an earlier try may have been lost. kAlreadyExists: it has other content, which stays.
   virtual absl::Status Create(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) = 0;
 
-  // kNotFound: the bucket exists, and the object does not. kDataLoss: the backup is encrypted, and the object damaged.
+  // kNotFound: the bucket exists, and the object does not. kDataLoss: the object is on a bad sector, is
+  // encrypted and has changed, or is archived and holds no records. See failed_reads.h.
   virtual absl::StatusOr<std::string> Read(const std::string& name) = 0;
   // Fills `into` from `position` on. kNotFound as above; kDataLoss: as above, or the object ends earlier.
   virtual absl::Status ReadRange(const std::string& name, uint64_t position, std::span<char> into) = 0;

@@ -109,6 +109,7 @@ std::optional<S3ListPage> ParseS3ListPage(absl::string_view xml) {
                   .continuation_token = result.child_value("NextContinuationToken")};
   for (const pugi::xml_node entry : result.children("Contents")) {
     StoredObject& object = page.objects.emplace_back(StoredObject{entry.child_value("Key")});
+    object.may_be_archived = IsS3CodeAmong(entry.child_value("StorageClass"), {"GLACIER", "DEEP_ARCHIVE"});
     if (absl::EndsWith(object.name, "/")) continue;  // a folder may have no size
     if (object.name.empty() || !absl::SimpleAtoi(entry.child_value("Size"), &object.size)) return std::nullopt;
   }

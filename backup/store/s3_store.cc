@@ -9,10 +9,13 @@
 #include <algorithm>
 #include <array>
 
+#include "backup/object_names.h"
+#include "backup/store/failed_reads.h"
 #include "backup/store/object_content.h"
 #include "backup/store/s3_responses.h"
 #include "log/crc32c.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -91,8 +94,10 @@ class S3Store final : public ObjectStore {
 
   absl::StatusOr<std::string> Read(const std::string& name) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
-    SLIP_ASSIGN_OR_RETURN(WebTransferResponse response, Get({.name = name, .expects = IsS3ObjectMissing}));
-    return std::move(response.body);
+    absl::StatusOr<WebTransferResponse> response = Get({.name = name, .expects = IsS3ObjectMissing});
+    if (response.ok()) return std::move(response->body);
+    const bool is_lost = IsArchived(response.status()) && !absl::StartsWith(name, kDataFolder);
+    return is_lost ? Restate(response.status(), absl::StatusCode::kDataLoss) : response.status();
   }
 
   absl::Status ReadRange(const std::string& name, uint64_t position, std::span<char> into) override {
@@ -131,10 +136,10 @@ class S3Store final : public ObjectStore {
     if (!after.empty()) from = {{"start-after", prefix + after}};
     while (true) {
       SLIP_ASSIGN_OR_RETURN(const S3ListPage page, ListPage(folder, from));
-      for (const auto& [key, size] : page.objects)
+      for (const auto& [key, size, may_be_archived] : page.objects)
         // Consoles, and stores on a file system, show folders as objects.
         if (absl::StartsWith(key, prefix + folder) && !absl::EndsWith(key, "/") && key > prefix + after)
-          objects.push_back({key.substr(prefix.size()), size});
+          objects.push_back({key.substr(prefix.size()), size, may_be_archived});
       if (!page.is_truncated) break;
       const NamedValues next = {{"continuation-token", page.continuation_token}};
       if (page.continuation_token.empty() || next == from)
@@ -267,7 +272,7 @@ class S3Store final : public ObjectStore {
     };
     const absl::StatusOr<bool> is_same = size == 0 ? IsEmpty(name) : BeginsWithPieces(pieces, read);
     // An archived object cannot be read. Only one writer uses its name, so its size is proof enough.
-    if (S3CodeOf(is_same.status()) == "InvalidObjectState" && kind == ObjectKind::kRecords)
+    if (IsArchived(is_same.status()) && kind == ObjectKind::kRecords)
       if (const absl::StatusOr<uint64_t> listed = ListedSize(name); listed.ok() && *listed == size)
         return absl::OkStatus();
     if (!is_same.ok() && !absl::IsDataLoss(is_same.status())) return is_same.status();

@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "backup/scrub/damage_search.h"
 #include "jobs/amounts.h"
 #include "jobs/restore/restore_end.h"
 #include "jobs/restore/restore_order_of.h"
@@ -73,12 +74,14 @@ absl::StatusOr<RestoreResult> RestoreToLogDir(const OpenedBackup& backup, const 
   absl::StatusOr<RestoreResult> result = Restore(SystemFileIo(), *backup.store, restore.plan, options);
   if (absl::IsDataLoss(result.status()) && !restore.plan.on_damage)
     return WithExitCode(
-        absl::DataLossError(absl::StrCat(result.status().message(), "; --accept-gaps restores the intact records")),
+        absl::DataLossError(
+            absl::StrCat(result.status().message(), "; --accept-gaps restores the intact records. ", kRecheckAdvice)),
         ExitCode::kDivergence);
   if (!result.ok()) return WithBackupExitCode(result.status(), ExitCode::kRuntime);
   if (const size_t lost = restore.lost->count(); lost > 0 && !request.accepts_gaps)
     return WithExitCode(absl::DataLossError(absl::StrCat("the backup has lost ", Counted(lost, "range", "ranges"),
-                                                         " of this restore point; --accept-gaps restores the others")),
+                                                         " of this restore point; --accept-gaps restores the others. ",
+                                                         kRecheckAdvice)),
                         ExitCode::kDivergence);
   if (result->audit) SLIP_RETURN_IF_ERROR(ConcludeRestore(*result->audit, backup.warn));
 

@@ -83,8 +83,7 @@ absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(OpenedBackup ba
   std::unique_ptr<BackupSource> source(new BackupSource(std::move(backup), std::move(plan)));
   for (const auto& [name, partition] : source->plan_.partitions)
     if (!IsInternalTopic(name.topic)) source->partitions_.push_back(name);
-  source->damage_ =
-      WithExitCode(DamageAsError(source->name(), damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
+  source->damage_ = WithExitCode(DamageAsError(source->backup_.catalog, damage), ExitCode::kDivergence);
   source->is_spoiled_ = damage.restore_points.contains(source->plan_.summary.entry);
   source->reads_records_ = reads_records;
   source->is_latest_ = at.empty();

@@ -51,8 +51,7 @@ absl::Status RunScrub(const RestoreFlags& flags) {
             Counted(damage.read_objects, "object", "objects"),
             damage.archived > 0 ? absl::StrCat("; ", damage.archived, " more are archived, and were not read") : "");
   std::fflush(stdout);
-  if (!damage.objects.empty())
-    return WithExitCode(DamageAsError(location, damage.objects, damage.restore_points.size()), ExitCode::kDivergence);
+  if (!damage.objects.empty()) return WithExitCode(DamageAsError(backup.catalog, damage), ExitCode::kDivergence);
   // After the scrub, because no later run makes up for today's share.
   SLIP_RETURN_IF_ERROR(CheckNewestIsComplete(backup, flags));
   return is_recent;

@@ -124,9 +124,12 @@ void PrintDamagedObjects(const DamagedObjects& objects, bool is_json, bool all) 
   size_t listed = 0;
   for (const auto& [name, damage] : objects) {
     if (is_json)
-      PrintJsonLine({{"type", "damaged_object"}, {"object", name}, {"missing", damage.is_missing}});
+      PrintJsonLine({{"type", "damaged_object"},
+                     {"object", name},
+                     {"missing", damage.is_missing},
+                     {"archived", damage.is_archived}});
     else if (all || listed++ < kDamagedListedMax)
-      PrintTo(stdout, "{} {}\n", Printable(name), damage.is_missing ? "is missing" : "has changed");
+      PrintTo(stdout, "{} {}\n", Printable(name), DescribeDamage(damage));
   }
   if (listed > kDamagedListedMax) PrintTo(stdout, "--all lists {} more\n", listed - kDamagedListedMax);
 }
