@@ -120,9 +120,15 @@ bool PartitionCopier::HasPausedTooLong(const SourcePartition& partition) const {
          MayHaveMissedTombstones(partition.tail.complete_at, TimeOf(store_), partition.delete_retention);
 }
 
-void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging) {
+absl::Status PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging) {
+  // A new copy would end at the same batch, and begin again without end.
+  SLIP_RETURN_IF_ERROR(CheckLastEpochIsHighest(partition.tail));
   const std::optional<Offset> fork = FindFork(partition.tail, diverging);
-  if (!fork) return CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+  if (!fork) {
+    CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+    return absl::OkStatus();
+  }
+
   reporter_.Report(partition.name,
                    {NoticeKind::kTruncation, NoticeSeverity::kWarning,
                     "the source has lost records, as after an unclean leader election",
@@ -132,6 +138,7 @@ void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging)
   ForkTail(partition.tail, *fork, spool_.NewBranch());
   partition.step = CopyStep::kCheckingEpochs;
   ++totals_.forks;
+  return absl::OkStatus();
 }
 
 void PartitionCopier::CopyAgain(SourcePartition& partition, NoticeSeverity severity, const std::string& why) {

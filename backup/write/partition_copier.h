@@ -32,8 +32,8 @@ class PartitionCopier {
                          size_t frame_bytes);
   // The leader has refused the fetch offset, and its log begins at `log_start`. An error: that explains nothing.
   absl::Status OnOutOfRange(SourcePartition& partition, Offset log_start);
-  // Begins a branch where the leader's log diverges from the backup.
-  void Fork(SourcePartition& partition, EpochEndOffset diverging);
+  // Begins a branch where the leader's log diverges from the backup. Fails if that log's epochs decrease.
+  absl::Status Fork(SourcePartition& partition, EpochEndOffset diverging);
   // Ends kReadingLastRecord. nullopt: the store does not have it.
   void OnLastRecord(SourcePartition& partition, const std::optional<LastRecord>& record);
   // The store lacks these offsets. Begins a branch at the first of them: readers take the order of objects for that of

@@ -123,7 +123,10 @@ void RecordIntake::OnEvent(Cursor& cursor, const ReadEvent& event) {
       if (const absl::Status taken = sinks_.copier.OnOutOfRange(partition, event.log_start_offset); !taken.ok())
         return Fail(partition, taken);
       break;
-    case ReadEvent::Kind::kDiverged: sinks_.copier.Fork(partition, event.diverging); break;
+    case ReadEvent::Kind::kDiverged:
+      if (const absl::Status forked = sinks_.copier.Fork(partition, event.diverging); !forked.ok())
+        return Fail(partition, forked);
+      break;
     case ReadEvent::Kind::kUnverified: partition.DoubtLeader(); break;
   }
   Seek(partition);

@@ -6,6 +6,7 @@
 
 #include "backup/restore_point_order.h"
 #include "fetcher/client/fetched_batches.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -67,6 +68,17 @@ std::optional<Offset> FindFork(const PartitionTail& tail, EpochEndOffset divergi
   const Offset fork = std::min(diverging.end_offset, later == tail.epochs.end() ? tail.end : later->start_offset);
   if (fork <= std::max(tail.start, tail.epochs.front().start_offset) || fork >= tail.end) return std::nullopt;
   return fork;
+}
+
+absl::Status CheckLastEpochIsHighest(const PartitionTail& tail) {
+  const auto highest = std::ranges::max_element(tail.epochs, {}, &EpochStart::epoch);
+  if (highest == tail.epochs.end() || highest->epoch == tail.epochs.back().epoch) return absl::OkStatus();
+  const EpochStart& last = tail.epochs.back();
+  return WithTrouble(
+      absl::FailedPreconditionError(absl::StrCat(
+          "the source's leader epochs decrease from ", highest->epoch.value, " to ", last.epoch.value, " at offset ",
+          last.start_offset.value, ", so its leader cannot confirm the copy; check its log with `slipstream dump`")),
+      TroubleKind::kDiverged);
 }
 
 void ForkTail(PartitionTail& tail, Offset offset, BranchId branch) {

@@ -29,6 +29,8 @@ bool ContradictsTail(const PartitionTail& tail, const RecordBatchView& batch, bo
 // Returns up to where the stored batches are the leader's, given the diverging epoch of a fetch response. nullopt:
 // none that is still needed is known to be.
 std::optional<Offset> FindFork(const PartitionTail& tail, EpochEndOffset diverging);
+// Fails with the trouble `diverged` if an earlier batch has a higher leader epoch than the last one.
+absl::Status CheckLastEpochIsHighest(const PartitionTail& tail);
 
 // Begins `branch` at `offset`. The batches below stay those of the branches before.
 void ForkTail(PartitionTail& tail, Offset offset, BranchId branch);
