@@ -91,10 +91,9 @@ class LoginTestCase(KafkaTestCase):
 
     def copy_once(self, listener, config, code=EXIT_DONE, **options):
         copy = self.work / f"copy-{time.monotonic_ns()}"
-        run = self.check(
+        run = self.check_secrets_stay_hidden(
             code, *self.follow_args(copy, TOPIC, bootstrap=self.address(listener)), "--until", "caught-up", "--config", config, **options
         )
-        self.assertNotIn("canary", run.output)
         if code == EXIT_DONE:
             self.assert_same_bytes(TOPIC, copy)
         return copy if code == EXIT_DONE else run

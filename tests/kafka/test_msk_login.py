@@ -49,7 +49,7 @@ class MskLoginTest(ProgramTestCase):
         return ("--bootstrap-server", self.gate.address, "--topic", "orders", "--config", config)
 
     def copy_once(self, code, form, options=""):
-        run = self.check(
+        run = self.check_secrets_stay_hidden(
             code,
             "follow",
             *self.client_args(form, options),
@@ -59,7 +59,6 @@ class MskLoginTest(ProgramTestCase):
             "caught-up",
             prefix=self.environment(),
         )
-        self.assertNotIn("canary", run.output)
         return run
 
     def assert_signed_as_aws_does(self):

@@ -71,8 +71,8 @@ class SecurityTest(KafkaTestCase):
 
     def run_follow(self, listener, config, code=EXIT_DONE):
         copy = self.work / f"copy-{time.monotonic_ns()}"
-        run = self.check(code, *self.follow_args(copy, TOPIC, bootstrap=self.address(listener)), "--until", "caught-up", "--config", config)
-        self.assertNotIn("canary", run.output)
+        run = self.check_secrets_stay_hidden(code, *self.follow_args(copy, TOPIC, bootstrap=self.address(listener)), "--until", "caught-up",
+                                             "--config", config)
         if code == EXIT_DONE:
             self.assert_same_bytes(TOPIC, copy)
             self.assertNotIn("canary", self.check(EXIT_DONE, "verify", "--config", config, f"kafka://{self.address(listener)}/{TOPIC}", copy).output)

@@ -35,6 +35,14 @@ class ServiceTest(ProgramTestCase):
         self.end(source, source_systemd)
         self.end(target, target_systemd)
 
+    def test_a_service_without_topics_reports_its_start(self):
+        source, target = self.lead("east").address, self.lead("west").address
+        services = [self.start_service(f"idle-{name}", name, "-b", source, "--topic", "later.*", *flags) for name, *flags in (
+            ("follow", "--log-dir", self.work / "idle"), ("backup", "--to", self.work / "backup"), ("mirror", "--target", target))]
+        for run, systemd in services:
+            systemd.read_up_to("READY=1")
+            self.assertTrue(run.running, run)
+
     def test_it_is_not_ready_without_its_cluster(self):
         with socket.socket() as silent:  # bound, but nobody listens
             silent.bind(("127.0.0.1", 0))

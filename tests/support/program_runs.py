@@ -27,6 +27,7 @@ from tests.support.client import Client
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_GAP, EXIT_AUTHENTICATION = range(7)
 BUSY_BROKER = re.compile(r"slipstream: (source: |target: )?broker \S+: no response (yet|within \d+ ms); trying again")
+DEBUG_LINE = "slipstream: debug: "
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # no program that a test starts asks for the machine's own keys
 
 
@@ -73,8 +74,8 @@ class Slipstream:
 
     @property
     def complaints(self):
-        """The lines on stderr, without those that only say that a busy broker has not responded yet."""
-        return [line for line in self.stderr.splitlines() if not BUSY_BROKER.fullmatch(line)]
+        """The lines on stderr, without debug lines and those that only say that a busy broker has not responded yet."""
+        return [line for line in self.stderr.splitlines() if not BUSY_BROKER.fullmatch(line) and not line.startswith(DEBUG_LINE)]
 
     @property
     def output(self):
@@ -220,6 +221,14 @@ class ProgramTestCase(unittest.TestCase):
         run = self.start(*args, **options)
         code = run.wait(seconds)
         self.assertEqual(code, expected_exit, str(run))
+        return run
+
+    def check_secrets_stay_hidden(self, expected_exit, *args, **options):
+        """Runs with debug lines. Each secret of the tests has the word "canary", and tokens and signatures are long words."""
+        run = self.check(expected_exit, *args, "--log-level", "debug", **options)
+        self.assertNotRegex(run.output, r"canary|\beyJ\w{21}|[A-Za-z0-9+]{40}")
+        if expected_exit == EXIT_DONE:
+            self.assertIn(DEBUG_LINE, run.stderr)
         return run
 
     def assert_one_line(self, expected_exit, words, *args, **options):
