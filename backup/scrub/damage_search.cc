@@ -13,6 +13,7 @@
 #include "backup/scrub/object_check.h"
 #include "backup/store/failed_reads.h"
 #include "log/crc32c.h"
+#include "log/debug_log.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
 #include "log/trouble.h"
@@ -190,6 +191,7 @@ void DamageSearch::ReadWaiting() {
 void DamageSearch::AddDamage(const DataObject& object, DamagedObject damage) {
   for (const StoredRange& range : object.ranges)
     if (damage.is_missing || std::ranges::binary_search(damage.ranges, range.position)) losses_.lost.Add(range);
+  SLIP_DEBUG("decision", object.name, " counts as damaged, because it ", DescribeDamage(damage));
   losses_.entries_of_objects.insert(object.entry);
   damage_.objects[object.name] = std::move(damage);
 }

@@ -6,6 +6,7 @@
 #include <random>
 #include <thread>
 
+#include "log/debug_log.h"
 #include "log/kernel_random.h"
 
 namespace slipstream {
@@ -30,6 +31,7 @@ absl::Status StoreRetries::Repeat(absl::FunctionRef<absl::Status()> attempt) {
       return result;
     }
     NoteFailure(result);
+    SLIP_DEBUG("retry", "try ", failures, " of a request to the store has failed: ", result.message());
     if (failures == 1) first_failure = clock_.steady_now();
     if (options_.patience && clock_.steady_now() - first_failure >= *options_.patience)
       return absl::UnavailableError(absl::StrCat(result.message(), " (tried for ", options_.patience->count(), " s)"));

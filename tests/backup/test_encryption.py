@@ -49,11 +49,7 @@ class EncryptionTest(RestoreTestCase):
     def make_key_cheap(self):
         """Stores the key with a lower cost, so that many runs take little time."""
         (path,), (master_key,) = self.objects("keys"), sealed_backup.master_keys(self.location, self.key_file)
-        stored, salt = json.loads(path.read_text()), os.urandom(16)
-        derived = hashlib.scrypt(KEY.encode(), salt=base64.b64decode(stored["salt"]), n=2, r=8, p=1, dklen=32)
-        sealed = salt + AESGCM(HKDF(SHA256(), 32, salt, b"master key").derive(derived)).encrypt(bytes(12), master_key, None)
-        text = json.dumps(stored | {"scrypt_n": 2, "master_key": base64.b64encode(sealed).decode()}).encode()
-        path.with_name(hashlib.sha256(text).hexdigest()[:16]).write_bytes(text)
+        sealed_backup.store_cheap_key(path, master_key, self.key_file)
         path.unlink()
 
     def add_key(self, key_file, *flags):

@@ -46,7 +46,7 @@ class PruneTest(LeaderBackupTestCase):
     def assert_nothing_is_deleted(self, *words):
         before = self.objects("")
         self.assert_one_line(EXIT_DIVERGENCE, ["nothing is deleted", *words], "backup", "prune", self.location, "--keep", "3d", "--grace", 0)
-        self.assertEqual(self.objects(""), before)
+        self.assertEqual(set(self.objects("")), {*before, *self.objects("damaged")})
 
     def test_marked_moments_stay_usable_until_they_are_deleted(self):
         self.produce("forever", "old but needed")

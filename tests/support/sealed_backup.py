@@ -5,6 +5,7 @@ import contextlib
 import functools
 import hashlib
 import json
+import os
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -50,6 +51,16 @@ def master_keys(directory, key_file):
         if hashlib.sha256(text := path.read_bytes()).hexdigest()[:16] == path.name:
             with contextlib.suppress(Unreadable):
                 yield unwrap(text, key_file.read_bytes().rstrip(b"\r\n"))
+
+
+def store_cheap_key(beside, master_key, key_file):
+    """Stores a key like the object `beside`, but with the lowest cost, so that many runs take little time. Returns its object."""
+    stored, salt = json.loads(beside.read_text()), os.urandom(SALT)
+    derived = Scrypt(base64.b64decode(stored["salt"]), 32, 2, 8, 1).derive(key_file.read_bytes().rstrip(b"\r\n"))
+    sealed = salt + AESGCM(HKDF(SHA256(), 32, salt, b"master key").derive(derived)).encrypt(bytes(12), master_key, None)
+    text = json.dumps(stored | {"scrypt_n": 2, "master_key": base64.b64encode(sealed).decode()}).encode()
+    (path := beside.with_name(hashlib.sha256(text).hexdigest()[:16])).write_bytes(text)
+    return path
 
 
 def content_of(directory, key_file, path):

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "log/trouble.h"
 #include "tests/support/batches.h"
 
 namespace slipstream {
@@ -28,6 +29,15 @@ TEST(TailChanges, OnlyWholeBatchesCount) {
   EXPECT_EQ(tail.end, Offset{10});
   EXPECT_FALSE(appended.shows_compaction);
   EXPECT_TRUE(AppendToTail(tail, BatchesOf({{15, 5}})).value().shows_compaction);
+}
+
+TEST(TailChanges, ADecreasedEpochIsATroubleUntilAHigherOneFollows) {
+  PartitionTail tail = TailOfTwoEpochs();
+  EXPECT_TRUE(CheckLastEpochIsHighest(tail).ok());
+  ASSERT_TRUE(AppendToTail(tail, BatchesOf({{30, 10, 2}})).ok());
+  EXPECT_EQ(TroubleOf(CheckLastEpochIsHighest(tail)), TroubleKind::kDiverged);
+  ASSERT_TRUE(AppendToTail(tail, BatchesOf({{40, 10, 4}})).ok());
+  EXPECT_TRUE(CheckLastEpochIsHighest(tail).ok());
 }
 
 TEST(TailChanges, BadBatchesLeaveTheTailAsItWas) {
