@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "fetcher/wait_clock.h"
 #include "log/rounding.h"
 
 namespace slipstream {
@@ -133,6 +134,7 @@ void ObjectDownloads::AddThreads() {
 }
 
 bool ObjectDownloads::Await(const Download& download) {
+  const WaitTimer waiting(WaitClockOf(WaitCause::kStore));
   std::unique_lock lock(mutex_);
   const auto has_ended = [&download] { return download.requests_left_ == 0; };
   if (width_ == kDownloadWidthMax) ended_.wait(lock, has_ended);

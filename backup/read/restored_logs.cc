@@ -12,6 +12,7 @@
 #include "backup/read/log_dir_facts.h"
 #include "broker/groups/group_offsets.h"
 #include "broker/topic_settings_file.h"
+#include "fetcher/wait_clock.h"
 #include "log/batch_header_reader.h"
 #include "log/directory_lock.h"
 #include "log/io/io_ring.h"
@@ -146,6 +147,7 @@ absl::Status RestoredLogs::WriteAllGathered() {
 }
 
 absl::Status RestoredLogs::Write(PartitionLog& log, ByteSpan batches) {
+  const WaitTimer writing(WaitClockOf(WaitCause::kDisk));
   const Offset first =
       std::min(RecordBatchView(batches).base_offset(), plan_.partitions.at(log.partition()).mark.start);
   if (log.size_bytes() == 0 && first != log.log_end_offset()) SLIP_RETURN_IF_ERROR(log.TruncateFullyAndStartAt(first));

@@ -15,6 +15,7 @@ constexpr std::chrono::milliseconds kHeartbeatMin{2'000}, kHeartbeatMax{20'000};
 constexpr uint64_t kUnnamedBytesMax = 256 << 20;
 constexpr size_t kStoreThreadsMax = 33;  // one is for the entries
 constexpr std::chrono::milliseconds kLatencyOfFarStore{25};
+constexpr std::chrono::seconds kLongUpload{5};
 
 // Fills in what `stored` says about the bytes, and stores them.
 absl::Status StoreObject(ObjectStore& store, const SpooledObject& spooled, DataObject& stored) {
@@ -55,7 +56,8 @@ Uploader::Uploader(asio::io_context& io, WorkerPool& pool, Catalog& catalog, Ent
       uploads_(io),
       sleep_(io.get_executor()),
       progress_(io.get_executor()),
-      parcel_size_(static_cast<size_t>(spool_bytes)) {
+      parcel_size_(static_cast<size_t>(spool_bytes)),
+      spool_bytes_(static_cast<size_t>(spool_bytes)) {
   header_.last_branch = catalog.head().header.last_branch;
   header_.last_state = catalog.LastKnownState();
   newest_restore_point_ = catalog.head().restore_point;
@@ -77,6 +79,7 @@ void Uploader::Send(Parcel parcel) {
   memory_bytes_ += sent->parcel.memory_bytes();
   parcels_.push_back(sent);
   ++parcels_sent_;
+  TimeStoreWait();
   for (size_t i = 0; i < objects.size(); ++i) {
     sent->objects[i].name = DataObjectName(header_.writer.id, static_cast<uint64_t>(objects_named_++));
     const bool is_full = sent->parcel.memory_bytes() >= parcel_size_.bytes();
@@ -110,8 +113,16 @@ asio::awaitable<void> Uploader::Upload(std::shared_ptr<SentParcel> sent, size_t 
   parcel_size_.OnStored(sent->parcel.memory_bytes(), std::chrono::steady_clock::now() - sent->sent_at, memory_bytes_);
   memory_bytes_ -= sent->parcel.memory_bytes();
   sent->parcel.FreeMemory();
+  TimeStoreWait();
   progress_.NotifyAll();
   sleep_.Interrupt();
+}
+
+// A far store always has uploads under way. It is the limit only if they queue up.
+void Uploader::TimeStoreWait() {
+  const auto oldest = std::ranges::find_if(parcels_, [](const auto& sent) { return sent->uploads_left > 0; });
+  const bool is_late = oldest != parcels_.end() && std::chrono::steady_clock::now() - (*oldest)->sent_at >= kLongUpload;
+  store_wait_.Set(is_late || 2 * memory_bytes_ >= spool_bytes_ ? WaitClockOf(WaitCause::kStore) : nullptr);
 }
 
 // Returns how many parcels are stored, from the first on and up to one with a restore point.

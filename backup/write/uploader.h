@@ -14,6 +14,7 @@
 #include "backup/catalog.h"
 #include "backup/write/parcel.h"
 #include "backup/write/parcel_size.h"
+#include "fetcher/wait_clock.h"
 #include "log/async_event.h"
 #include "log/task_group.h"
 #include "log/worker_pool.h"
@@ -73,6 +74,7 @@ class Uploader {
   asio::awaitable<absl::Status> StoreEntry(size_t parcels);
   asio::awaitable<absl::Status> CheckAndAppend(const CatalogEntry& entry);
   void Fail(const absl::Status& why);
+  void TimeStoreWait();  // after each change of `memory_bytes_`
 
   WorkerPool& pool_;
   Catalog& catalog_;
@@ -84,6 +86,8 @@ class Uploader {
   InterruptibleSleep sleep_;
   AsyncEvent progress_;
   ParcelSize parcel_size_;
+  const size_t spool_bytes_;
+  WaitTimer store_wait_;
   size_t memory_bytes_ = 0, uploads_running_ = 0;
   size_t parcels_sent_ = 0, parcels_named_ = 0, parcels_awaited_ = 0;
   int64_t objects_named_ = 0, restore_points_stored_ = 0;

@@ -55,6 +55,9 @@ FetchChannel::FetchChannel(Consumer& consumer, BrokerChannels& siblings, ReadCon
       siblings_(siblings),
       connection_(std::move(connection)),
       role_(role),
+      // A fixed source counts its own waits.
+      clocks_(consumer.config_.is_fixed_source ? FetchClocks{.throttle = WaitClockOf(WaitCause::kThrottle)}
+                                               : FetchClocks::Of(connection_.broker().broker_id(), endpoint())),
       work_(consumer.io_.get_executor()),
       pause_(consumer.io_.get_executor(), *consumer.config_.clock),
       pace_(consumer.io_.get_executor(), *consumer.config_.clock),
@@ -181,6 +184,7 @@ asio::awaitable<void> FetchChannel::WaitForRate() {
   while (!closed_) {
     const ByteRateLimit::Duration wait = consumer_.rate_limit_.Wait(consumer_.Now());
     if (wait == ByteRateLimit::Duration::zero()) co_return;
+    const WaitTimer throttled(clocks_.throttle);
     co_await pause_.For(std::min<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(wait),
                                                             std::chrono::seconds(1)));
   }
@@ -225,7 +229,9 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   request.max_bytes = static_cast<int32_t>(
       std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, limit_.Apply(response_bytes)));
   if (far_size_) far_size_->OnWaiting(requested_at_);
+  WaitTimer fetching(clocks_.AfterResponse(exchange_.response.throttle_time_ms, behind_ > 0));
   SLIP_CO_RETURN_IF_ERROR(co_await connection_.Fetch(exchange_, session_.built_with_topic_ids()));
+  fetching.Set(nullptr);
   const FetchResponse& response = exchange_.response;
   if (response.throttle_time_ms > 0) NoteHeldBack("a quota");
   if (response.error_code == KafkaError::kPolicyViolation) NoteHeldBack(KafkaErrorName(response.error_code));

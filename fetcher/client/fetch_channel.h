@@ -13,6 +13,7 @@
 #include "fetcher/lane/held_back.h"
 #include "fetcher/lane/response_size.h"
 #include "fetcher/lane/withheld_records.h"
+#include "fetcher/wait_clock.h"
 #include "log/async_event.h"
 #include "session/fetch_session.h"
 
@@ -102,6 +103,7 @@ class FetchChannel {
   BrokerChannels& siblings_;
   ReadConnection connection_;
   const Role role_;
+  const FetchClocks clocks_;
   std::optional<ResponseSize> far_size_;  // nullopt: the link is short, and responses have one size
   ResponseLimit limit_;
   AsyncEvent work_;

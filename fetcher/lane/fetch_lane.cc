@@ -144,6 +144,7 @@ asio::awaitable<void> FetchLane::FinishFetch() {
     co_await OnConnectionError(fetch->status);
     co_return;
   }
+  WaitTimer writing(is_behind_ ? clocks_.disk : nullptr);
   bool is_used = StartWrites(*fetch, began);
   for (int responses = 1; is_used && responses < kResponsesPerRoundMax && run_.fetch_under_way; ++responses) {
     Fetch& next = fetches_[last_fetch_];
@@ -158,7 +159,22 @@ asio::awaitable<void> FetchLane::FinishFetch() {
   }
   while (fetch->writes > 0) co_await run_.progress.Wait();
   fetch->exchange.frame.reset();
+  writing.Set(nullptr);
   if (!is_used) co_await PauseAfterFailure("fetch session refused");
+}
+
+// A response in a session leaves out the partitions for which it had no room, or whose records the leader withholds.
+void FetchLane::NoteBacklog(const FetchExchange& exchange, std::span<const FetchedRecords> fetched) {
+  int64_t bytes = 0;
+  bool has_lag = false;
+  for (const FetchedRecords& records : fetched) {
+    bytes += std::ssize(records.batches);
+    has_lag = has_lag || (records.evidence && records.evidence->lag > 0);
+  }
+
+  const bool is_withheld = bytes == 0 && is_behind_ && kind_ == LaneKind::kBulk;
+  is_behind_ = has_lag || is_withheld || 2 * bytes >= exchange.request.max_bytes;
+  throttle_time_ms_ = exchange.response.throttle_time_ms;
 }
 
 bool FetchLane::MayWriteBeside(const Fetch& next) {
@@ -176,6 +192,7 @@ bool FetchLane::StartWrites(Fetch& fetch, TimePoint awaited_since) {
   const std::optional<std::span<const FetchedRecords>> fetched = responses_.Process(fetch.exchange.response);
   if (!fetched) return false;
   connection_failures_ = 0;
+  NoteBacklog(fetch.exchange, *fetched);
   for (const FetchedRecords& records : *fetched) {
     quota_.CountFetched(*records.partition, records.batches.size());
     if (records.evidence) transfers_.ChooseLane(*records.partition, *records.evidence);
@@ -194,12 +211,16 @@ bool FetchLane::StartWrites(Fetch& fetch, TimePoint awaited_since) {
 asio::awaitable<void> FetchLane::WaitForSomethingToFetch(TimePoint next_due) {
   std::chrono::nanoseconds pause =
       std::min<std::chrono::nanoseconds>(next_due - config_.clock->Now(), config_.FetchBackoff());
-  if (const std::chrono::nanoseconds wait = WaitForRate(); wait.count() > 0) {
+  const std::chrono::nanoseconds wait = WaitForRate();
+  if (wait.count() > 0) {
     pause = std::min(pause, wait);
   } else if (quota_.LeavesOut()) {
     pause = std::min<std::chrono::nanoseconds>(pause, kQuotaLook);
   }
   const bool wants_none = partitions_.session().WantsNone();
+  const bool is_throttled = (wait.count() > 0 && !wants_none) || quota_.LeavesOut();
+  const WaitTimer throttled(is_throttled ? clocks_.throttle : nullptr);
+  if (kind_ == LaneKind::kBulk) is_behind_ = true;  // its next partition will be
   without_work_ = true;
   co_await Sleep(pause);
   without_work_ = false;
@@ -247,6 +268,7 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
   session.Build(request, *topic_ids);
   partitions_.tombstones().OnRequestBuilt();
   reports_.counters.fetches.fetch_add(1, std::memory_order_relaxed);
+  const WaitTimer fetching(clocks_.AfterResponse(throttle_time_ms_, is_behind_));
   fetch.status = co_await leader_.Fetch(
       fetch.exchange, session.built_with_topic_ids() ? FetchRequest::kVersionMax : kFetchVersionByName);
 }

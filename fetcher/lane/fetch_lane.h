@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@
 #include "fetcher/lane/log_maintenance.h"
 #include "fetcher/lane/topic_check.h"
 #include "fetcher/lane/truncator.h"
+#include "fetcher/wait_clock.h"
 
 namespace slipstream {
 
@@ -136,6 +138,7 @@ class FetchLane {
   // --- the writes of one response
   // Processes the response, and sends the next fetch if it may. False: the response does not fit the fetch session.
   bool StartWrites(Fetch& fetch, TimePoint awaited_since);
+  void NoteBacklog(const FetchExchange& exchange, std::span<const FetchedRecords> fetched);
   bool MayWriteBeside(const Fetch& next);  // while the writes of the response before it are under way
   void StartWrite(const FetchedRecords& fetched, Fetch& fetch);
   asio::awaitable<void> FinishWrite(FetchedRecords fetched, WriteResult begun);
@@ -157,6 +160,10 @@ class FetchLane {
   LeaderQueries queries_;
   LaneWriter writer_;
   LogMaintenance maintenance_;
+
+  const FetchClocks clocks_ = FetchClocks::Of(leader_.broker_id(), leader_.endpoint());
+  bool is_behind_ = true;         // as far as the last response shows; only then do fetches and writes count as waits
+  int32_t throttle_time_ms_ = 0;  // of that response
 
   std::vector<InitialFetchState> to_add_;
   absl::flat_hash_set<TopicPartition> names_to_add_;  // of to_add_

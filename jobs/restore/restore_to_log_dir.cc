@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "backup/scrub/damage_search.h"
+#include "fetcher/wait_clock.h"
 #include "jobs/amounts.h"
 #include "jobs/restore/restore_end.h"
 #include "jobs/restore/restore_order_of.h"
@@ -64,7 +65,9 @@ absl::StatusOr<RestoreResult> RestoreToLogDir(const OpenedBackup& backup, const 
     if (events.WantsProgress()) events.OnProgress(bytes, kept_bytes);
     const auto now = std::chrono::steady_clock::now();
     rate.Take(static_cast<int64_t>(bytes - std::exchange(taken_bytes, bytes)), now);
-    std::this_thread::sleep_for(rate.Wait(now));
+    const ByteRateLimit::Duration wait = rate.Wait(now);
+    const WaitTimer throttled(wait.count() > 0 ? WaitClockOf(WaitCause::kThrottle) : nullptr);
+    std::this_thread::sleep_for(wait);
   };
   const RestoreOptions options{.log_dir = request.log_dir,
                                .point = {backup.NameOfPoint(restore.plan.summary), request.at},

@@ -225,6 +225,9 @@ asio::awaitable<absl::Status> RecordPath::AppendNext(LinkedPartition& partition,
     if (tasks_.cancelled() || leadership_.Led(partition.copy.target) != hosted)
       co_return absl::AbortedError("this broker does not lead the partition now");
   }
+  const bool has_backlog =
+      partition.copy.source_end > next.next_offset || 2 * in_memory_->count >= config_.limits.buffer_bytes;
+  const WaitTimer writing(has_backlog ? disk_clock_ : nullptr);
   SLIP_CO_RETURN_IF_ERROR(
       co_await writer_.Append(*hosted, partition.source_start, next.batches, next.frame->memory(), next.frame));
   partition.copy.copied_to = next.next_offset;

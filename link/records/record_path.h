@@ -9,6 +9,7 @@
 
 #include "fetcher/client/consumer.h"
 #include "fetcher/client/tombstone_watch.h"
+#include "fetcher/wait_clock.h"
 #include "link/records/linked_log.h"
 #include "link/records/linked_partitions.h"
 #include "link/records/slow_followers.h"
@@ -63,6 +64,7 @@ class RecordPath final : private Consumer::Events {
   std::shared_ptr<HeldBytes> in_memory_;  // until the log has the records, and followers have taken the large ones
   SlowFollowers followers_;
   std::shared_ptr<std::set<BrokerId>> slow_ = std::make_shared<std::set<BrokerId>>();  // the partitions share it
+  WaitClock* const disk_clock_ = WaitClockOf(WaitCause::kDisk);
   bool is_freeing_room_ = false;
 };
 

@@ -66,6 +66,7 @@ void ReplicaWatch::Look() {
   for (const auto& [id, of_broker] : sums) NoteBroker(id, of_broker);
   std::erase_if(partitions_, [this](const auto& entry) { return entry.second.seen_at != now_; });
   std::erase_if(brokers_, [&sums](const auto& entry) { return !sums.contains(entry.first); });
+  TimeTargetWait();
 
   const auto is_late = [](const auto& entry) { return entry.second.facts.late_for >= kTargetLateMin; };
   if (now_ < advise_at_ || std::ranges::none_of(brokers_, is_late)) return;
@@ -117,6 +118,27 @@ void ReplicaWatch::NoteBroker(BrokerId id, const BrokerSums& sums) {
   broker.facts.stalled_for = sums.has_grown ? Seconds(0) : broker.facts.stalled_for + Seconds(1);
 }
 
+// The link slows down for brokers that are nearly as fast as it is. They never become late, but its buffer is full.
+void ReplicaWatch::TimeTargetWait() {
+  const MirrorTotals totals = link_.Totals();
+  const double record_bytes =
+      static_cast<double>(totals.bytes) / static_cast<double>(std::max<uint64_t>(totals.records, 1));
+  const double queue_bytes_min = static_cast<double>(link_.config().limits.buffer_bytes) / 2;
+
+  BrokerId slowest;
+  int64_t largest_lag = 0;
+  for (const auto& [id, broker] : brokers_) {
+    const bool has_queue =
+        broker.facts.late_partitions > 0 || static_cast<double>(broker.lag) * record_bytes >= queue_bytes_min;
+    if (!broker.facts.is_alive || !has_queue || broker.lag <= largest_lag) continue;
+    slowest = id;
+    largest_lag = broker.lag;
+  }
+  const bool is_throttled = largest_lag > 0 && brokers_.at(slowest).is_throttled;
+  target_wait_.Set(
+      WaitClockOf(is_throttled ? WaitCause::kThrottle : WaitCause::kTarget, slowest, link_.target_metadata().brokers));
+}
+
 asio::awaitable<void> ReplicaWatch::AdviseLateBrokers() {
   std::vector<BrokerId> late;
   for (const auto& [id, broker] : brokers_)
@@ -147,6 +169,7 @@ void ReplicaWatch::Advise(BrokerId id, const DescribeConfigsResponse& settings) 
   }
 
   const TargetAdvice advice = AdviseOnTargetBroker(facts);
+  broker.is_throttled = advice.limit == TargetLimit::kThrottled;
   const std::map<BrokerId, Endpoint>& addresses = link_.target_metadata().brokers;
   broker.advice = DescribeTargetAdvice(advice, id, addresses.contains(id) ? addresses.at(id).ToString() : "HOST:PORT");
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "fetcher/wait_clock.h"
 #include "link/link.h"
 #include "link/replicas/replica_lag.h"
 
@@ -25,7 +26,8 @@ class ReplicaWatch {
   struct WatchedBroker {
     int64_t lag = 0;  // in offsets, of all its replicas
     TargetBrokerFacts facts;
-    std::string advice;  // "": it does not limit the link
+    std::string advice;         // "": it does not limit the link
+    bool is_throttled = false;  // by that advice
   };
 
   // `link` and `image` outlive this, and this outlives Link::Run.
@@ -60,6 +62,7 @@ class ReplicaWatch {
   const HostedPartition* FindCopy(const LinkedPartition& partition) const;  // nullptr: the link does not lead it
   void LookAt(const LinkedPartition& partition, const HostedPartition& hosted, std::map<BrokerId, BrokerSums>& sums);
   void NoteBroker(BrokerId id, const BrokerSums& sums);
+  void TimeTargetWait();
   // Reads the settings of the late brokers, and gives each its advice.
   asio::awaitable<void> AdviseLateBrokers();
   void Advise(BrokerId id, const DescribeConfigsResponse& settings);
@@ -69,6 +72,7 @@ class ReplicaWatch {
   const ClusterImage& image_;
   const Link::NoticeSink notice_;
   std::optional<Admin> admin_;  // of the target, once a broker is late
+  WaitTimer target_wait_;
   Seconds now_{0};
   Seconds advise_at_{0};                                   // not before; max() while AdviseLateBrokers runs
   std::map<TopicPartition, WatchedPartition> partitions_;  // by the target's names

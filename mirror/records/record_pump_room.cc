@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "fetcher/client/small_fetches.h"
+#include "fetcher/wait_clock.h"
 #include "mirror/records/record_pump.h"
 
 namespace slipstream {
@@ -35,11 +36,13 @@ asio::awaitable<void> RecordPump::Run() {
     }
   };
   auto looked_at = std::chrono::steady_clock::now(), asked_at = looked_at;
+  WaitTimer target_wait;
   while (!closed_) {
     co_await pause_.For(room_.is_busy() ? kBusyRoomPause : kStuckRoomPause);
     if (closed_) break;
     const auto now = std::chrono::steady_clock::now();
     room_.Tick(now);
+    target_wait.Set(WaitClockOf(WaitCause::kTarget, room_.FindLimitingBroker(in_memory_->count, now), target_.brokers));
     in_memory_->released.NotifyAll();
     if (now - asked_at >= kEndsAgeMax) {
       asked_at = now;

@@ -21,6 +21,7 @@ constexpr double kBeyondBudgetPart = 0.25;
 constexpr size_t kResumedPerEvent = 2, kResumedAtOnceMax = 1024;
 constexpr int64_t kBytesPerResumed = 32 << 10;
 constexpr std::chrono::milliseconds kLateDelayMin{250}, kLateDelayAvoidingPauses{1'500};
+constexpr std::chrono::seconds kLimitingDelayMin{1};
 constexpr int kLateDelayFactor = 4;
 constexpr int64_t kBusyBytesMin = 1 << 20;
 
@@ -202,6 +203,20 @@ bool TargetRoom::has_broker_over_budget() const {
 }
 
 bool TargetRoom::is_busy() const { return total_bytes_ >= std::min(kBusyBytesMin, buffer_bytes()); }
+
+BrokerId TargetRoom::FindLimitingBroker(int64_t held_bytes, TimePoint now) const {
+  const bool is_filling = 2 * total_bytes_ >= total_budget_ || IsFull(held_bytes);
+  BrokerId slowest;
+  std::chrono::nanoseconds longest{-1};
+  for (const auto& [broker, account] : accounts_) {
+    const std::chrono::nanoseconds delay = account.budget.Delay(now);
+    const bool has_queue = is_filling || !account.paused.empty() || delay >= kLimitingDelayMin;
+    if (account.budget.used_bytes() == 0 || !has_queue || delay <= longest) continue;
+    slowest = broker;
+    longest = delay;
+  }
+  return slowest;
+}
 
 // A partition has only five batches on their way, so a distant network needs a little of many partitions.
 int32_t TargetRoom::WantedBytes(const Share& share) const {

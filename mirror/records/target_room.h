@@ -79,6 +79,8 @@ class TargetRoom {
   // Returns true if the partitions that count for no broker fill a buffer.
   bool is_full_of_unplaced() const { return unplaced_bytes_ >= buffer_bytes(); }
   bool is_busy() const;
+  // Returns the slowest broker if records queue up for the target; -1: they do not.
+  BrokerId FindLimitingBroker(int64_t held_bytes, TimePoint now) const;
   // Returns how much of the partition one response should have, as Cursor::wanted_bytes takes it.
   int32_t WantedBytes(const Share& share) const;
   // Returns true if its broker is near and late. All its other partitions wait until a turn is confirmed.

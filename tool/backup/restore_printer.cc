@@ -103,7 +103,8 @@ void RestorePrinter::OnProgress(uint64_t bytes, uint64_t kept_bytes) {
   const int64_t left = static_cast<int64_t>(progress.bytes) - static_cast<int64_t>(bytes + kept_bytes);
   PrintProgressLine(absl::StrCat(
       HumanBytes(static_cast<double>(bytes + kept_bytes)), " of ", HumanBytes(static_cast<double>(progress.bytes)),
-      ", ", HumanBytes(progress.rates.Next(bytes, 0).bytes), "/s", EtaSuffix(progress.eta.SecondsFor(left))));
+      ", ", HumanBytes(progress.rates.Next(bytes, 0, left > 0).bytes), "/s", EtaSuffix(progress.eta.SecondsFor(left)),
+      LimitSuffix(progress.limits.Look(left > 0))));
 }
 
 void RestorePrinter::OnClusterEnd(const PlannedRestore& planned, const ClusterRestoreTotals& result,

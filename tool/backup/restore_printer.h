@@ -9,6 +9,7 @@
 #include "tool/backup/restore_command.h"
 #include "tool/output/copy_figures.h"
 #include "tool/output/eta.h"
+#include "tool/status/limit_watch.h"
 
 namespace slipstream {
 
@@ -37,6 +38,7 @@ class RestorePrinter final : public RestoreEvents {
     const uint64_t bytes;
     CopyRates rates;
     EtaEstimator eta;
+    LimitWatch limits;
     int printed_seconds = 0;
   };
 

@@ -40,13 +40,6 @@ HttpResponse Readiness() {
   return ProbeResponse(503, state == ServiceState::kStarting ? "starting" : "stopping");
 }
 
-RunStatus StatusOf(StatusSource& source) {
-  RunStatus status = source.Status();
-  status.is_starting = service_state() == ServiceState::kStarting;
-  AddAuditTroubles(status);
-  return status;
-}
-
 // Reads {"topics": "orders.*"}, or a list of patterns.
 absl::StatusOr<TopicPatterns> ReadTopics(const std::string& body) {
   const nlohmann::json json = nlohmann::json::parse(body, nullptr, false);
@@ -87,14 +80,28 @@ absl::Status StatusServer::Start(StatusSource& source) {
 
 void StatusServer::KeepHistory() {
   const RunStatus status = source_->Summary();
-  if (!status.has_source) return;
-  const auto now = std::chrono::steady_clock::now();
-  history_.Add(CopyStateOf(status.bytes, status.counts.lag, status.counts.lag_unknown), now);
-  eta_.Add(status.RecordsAtTarget(), now);
+  limits_.Add(WaitReading::Now(status.MayBeBehind() || !status.has_source));  // a broker's summary has no lag
+  if (status.has_source) {
+    const auto now = std::chrono::steady_clock::now();
+    history_.Add(CopyStateOf(status.bytes, status.counts.lag, status.counts.lag_unknown), now);
+    eta_.Add(status.RecordsAtTarget(), now);
+    rates_.Next(status.bytes, status.records, status.counts.lag > 0, now);
+  }
   tick_.expires_after(RunHistory::kInterval);
   tick_.async_wait([this](const boost::system::error_code& error) {
     if (!error) KeepHistory();
   });
+}
+
+RunStatus StatusServer::MeasuredStatus() {
+  RunStatus status = source_->Status();
+  status.is_starting = service_state() == ServiceState::kStarting;
+  AddAuditTroubles(status);
+
+  status.bytes_per_second = rates_.Next(status.bytes, status.records, status.counts.lag > 0).bytes;
+  status.limit = limits_.Look(status.MayBeBehind());
+  status.waits = ReadWaitClocks();
+  return status;
 }
 
 HttpResponse StatusServer::Handle(const HttpRequest& request) {
@@ -104,13 +111,13 @@ HttpResponse StatusServer::Handle(const HttpRequest& request) {
   if (reads && request.path == "/readyz") return Readiness();
   if (reads && request.path == "/metrics")
     return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
-            .body = source_ == nullptr ? StartingMetricText(true) : MetricsText(StatusOf(*source_))};
+            .body = source_ == nullptr ? StartingMetricText(true) : MetricsText(MeasuredStatus())};
   if (source_ == nullptr) return Refuse(503, "the program is still starting");
   if (const absl::Status host = CheckHost(request.host, host_); !host.ok()) return Refuse(403, host.message());
   if (request.path == "/" || request.path == "/status") {
     if (!reads) return Refuse(405, "only GET works here");
     if (request.path == "/") return {.content_type = "text/html; charset=utf-8", .body = std::string(StatusPage())};
-    RunStatus status = StatusOf(*source_);
+    RunStatus status = MeasuredStatus();
     status.history = history_.samples();
     status.eta_seconds = eta_.SecondsFor(status.counts.lag);
     return {.content_type = kJson, .body = StatusJson(status, std::chrono::system_clock::now())};

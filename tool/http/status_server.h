@@ -12,7 +12,9 @@
 #include <string>
 
 #include "tool/http/http_server.h"
+#include "tool/output/copy_figures.h"
 #include "tool/output/eta.h"
+#include "tool/status/limit_watch.h"
 #include "tool/status/run_history.h"
 #include "tool/status/run_status.h"
 
@@ -36,6 +38,7 @@ class StatusServer {
   StatusServer(asio::io_context& io, std::unique_ptr<HttpServer> server, std::string host)
       : server_(std::move(server)), host_(std::move(host)), tick_(io) {}
   void KeepHistory();
+  RunStatus MeasuredStatus();
   HttpResponse ChangePause(const HttpRequest& request, bool paused);
 
   std::unique_ptr<HttpServer> server_;
@@ -44,6 +47,8 @@ class StatusServer {
   StatusSource* source_ = nullptr;  // nullptr: before Start
   RunHistory history_;
   EtaEstimator eta_;
+  CopyRates rates_;
+  LimitWatch limits_;
   asio::steady_timer tick_;
 };
 

@@ -17,15 +17,23 @@ double SecondsBetween(std::chrono::steady_clock::time_point from, std::chrono::s
 
 }  // namespace
 
-CopyRates::PerSecond CopyRates::Next(uint64_t bytes, uint64_t records) {
-  const Clock::time_point at = Clock::now();
-  const double seconds = SecondsBetween(last_at_, at);
-  const PerSecond rates{static_cast<double>(bytes - last_bytes_) / seconds,
-                        static_cast<double>(records - last_records_) / seconds};
-  last_at_ = at;
-  last_bytes_ = bytes;
-  last_records_ = records;
-  return rates;
+CopyRates::PerSecond CopyRates::Next(uint64_t bytes, uint64_t records, bool has_lag, Clock::time_point now) {
+  constexpr std::chrono::seconds kWindow{5}, kResponseTimeMax{30};
+  const Sample before = samples_.back();
+  const bool has_stalled = bytes == before.bytes && now - before.at > kResponseTimeMax;
+  if (has_stalled || bytes < before.bytes || records < before.records) samples_.clear();
+  if (samples_.empty() || bytes > before.bytes || !has_lag) samples_.push_back({now, bytes, records});
+  while (samples_.size() > 1 && samples_.back().at - samples_[1].at >= kWindow) samples_.pop_front();
+
+  // The rates fall once the next arrival takes longer than any in the window did.
+  double longest_gap = 0;
+  for (size_t i = 1; i < samples_.size(); ++i)
+    longest_gap = std::max(longest_gap, SecondsBetween(samples_[i - 1].at, samples_[i].at));
+  if (longest_gap == 0) return {};
+  const Sample &first = samples_.front(), &last = samples_.back();
+  const double seconds = SecondsBetween(first.at, last.at) * std::max(1.0, SecondsBetween(last.at, now) / longest_gap);
+  return {static_cast<double>(last.bytes - first.bytes) / seconds,
+          static_cast<double>(last.records - first.records) / seconds};
 }
 
 double CopyRates::seconds() const { return SecondsBetween(started_, Clock::now()); }

@@ -5,26 +5,34 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <string>
 
 namespace slipstream {
 
+// Smooths the rates over 5 seconds or more. One response of a slow source takes longer than that, so a copy with a lag
+// is measured from one arrival to another.
 class CopyRates {
  public:
+  using Clock = std::chrono::steady_clock;
   struct PerSecond {
     double bytes = 0, records = 0;
   };
 
-  // Returns the rates since the last call; at first since the construction. Takes the totals.
-  PerSecond Next(uint64_t bytes, uint64_t records);
+  explicit CopyRates(Clock::time_point start = Clock::now()) : started_(start), samples_{{start}} {}
+
+  // Takes the totals, and returns the present rates.
+  PerSecond Next(uint64_t bytes, uint64_t records, bool has_lag, Clock::time_point now = Clock::now());
   double seconds() const;  // since the construction
 
  private:
-  using Clock = std::chrono::steady_clock;
+  struct Sample {
+    Clock::time_point at;
+    uint64_t bytes = 0, records = 0;
+  };
 
-  const Clock::time_point started_ = Clock::now();
-  Clock::time_point last_at_ = started_;
-  uint64_t last_bytes_ = 0, last_records_ = 0;
+  const Clock::time_point started_;
+  std::deque<Sample> samples_;  // oldest first; never empty
 };
 
 // Returns the lag for people: "10"; "unknown", or "at least 10", if it leaves out `unknown` partitions.

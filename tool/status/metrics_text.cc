@@ -4,6 +4,7 @@
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
+#include <fmt/core.h>
 
 #include <chrono>
 #include <map>
@@ -74,10 +75,11 @@ class MetricsWriter {
       absl::StrAppend(&text_, kGroupName, "{", FlowLabels(group.flow), Label("group", group.group), ",state=\"",
                       group.state, "\"} 1\n");
   }
-  // Writes one line of a gauge, after its header if it is the first. `labels` may end with a comma.
+  // Writes one line of a metric, after its header if it is the first. `labels` may end with a comma.
   template <typename Number>
-  void Labelled(absl::string_view name, absl::string_view help, absl::string_view labels, Number value) {
-    if (std::exchange(last_labelled_, name) != name) Begin(name, "gauge", help);
+  void Labelled(absl::string_view name, absl::string_view help, absl::string_view labels, Number value,
+                absl::string_view type = "gauge") {
+    if (std::exchange(last_labelled_, name) != name) Begin(name, type, help);
     absl::ConsumeSuffix(&labels, ",");
     absl::StrAppend(&text_, name, labels.empty() ? "" : absl::StrCat("{", labels, "}"), " ", value, "\n");
   }
@@ -124,6 +126,21 @@ void WriteAuditMetrics(MetricsWriter& metrics, const RunStatus& status) {
                                     Label("cause", NameOf(key.second))),
                        count);
   }
+}
+
+std::string WaitLabels(const WaitedFor& what) {
+  const std::string cause = Label("cause", NameOf(what.cause));
+  if (what.broker < BrokerId{0}) return cause;
+  return absl::StrCat(cause, ",", Label("broker", absl::StrCat(what.broker.value)), ",",
+                      Label("address", what.address));
+}
+
+void WriteWaits(MetricsWriter& metrics, const RunStatus& status) {
+  if (status.limit)
+    metrics.Labelled("slipstream_limit", "1 for what limits the copy now.", WaitLabels(status.limit->what), 1);
+  for (const auto& [what, time] : status.waits)
+    metrics.Labelled("slipstream_wait_seconds_total", "Time in which the copy has waited for this cause.",
+                     WaitLabels(what), fmt::format("{:.3f}", std::chrono::duration<double>(time).count()), "counter");
 }
 
 void WriteTargetLag(MetricsWriter& metrics) {
@@ -242,6 +259,7 @@ std::string MetricsText(const RunStatus& status) {
   for (const auto& [name, value] : status.gauges) metrics.Single(name, "gauge", "As Kafka's metric.", value);
   metrics.States();
   metrics.Troubles();
+  WriteWaits(metrics, status);
   WriteAuditMetrics(metrics, status);
   metrics.OfPartitions("slipstream_partition_awaits_leader", "gauge",
                        "1 while a leader does not respond, or refuses the records, else 0.",

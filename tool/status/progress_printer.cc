@@ -64,11 +64,14 @@ std::string CountsText(const RunStatus& status, std::optional<double> eta_second
   return absl::StrCat(counts.caught_up, "/", counts.partitions, " partitions caught up", lag);
 }
 
-// Puts as many rates before `counts` as fit into `width`.
-std::string WithRates(const CopyRates::PerSecond& rates, const std::string& counts, std::optional<size_t> width) {
+// Puts the rates before `counts` and the limit after them, as far as they fit into `width`.
+std::string FitProgressLine(const CopyRates::PerSecond& rates, const std::string& counts, const std::string& limit,
+                            std::optional<size_t> width) {
   const std::string bytes = HumanBytes(rates.bytes) + "/s, ";
-  for (const std::string& shown : {fmt::format("{}{:.0f} records/s, ", bytes, rates.records), bytes})
-    if (!width || shown.size() + counts.size() <= *width) return shown + counts;
+  const std::string both = fmt::format("{}{:.0f} records/s, ", bytes, rates.records);
+  for (const std::string& line :
+       {absl::StrCat(both, counts, limit), absl::StrCat(bytes, counts, limit), both + counts, bytes + counts})
+    if (!width || line.size() <= *width) return line;
   return counts;
 }
 
@@ -118,18 +121,20 @@ void PrintNoticeLine(const FollowNotice& notice) {
 }
 
 void ProgressPrinter::Print(const RunStatus& status, nlohmann::json details) {
-  const CopyRates::PerSecond rates = rates_.Next(status.bytes, status.records);
+  const CopyRates::PerSecond rates = rates_.Next(status.bytes, status.records, status.counts.lag > 0);
+  const std::optional<CopyLimit> limit = limits_.Look(status.MayBeBehind());
   eta_.Add(status.RecordsAtTarget(), std::chrono::steady_clock::now());
   const std::optional<double> eta_seconds = eta_.SecondsFor(status.counts.lag);
   if (json_) {
     AddProgressFields(status, rates, eta_seconds, details);
+    if (limit) details["limited_by"] = std::string(NameOf(limit->what.cause));
     PrintJsonLine(std::move(details), Importance::kProgress);
     std::fflush(stdout);
     return;
   }
   // A mirror or link without partitions still looks for its clusters and their topics.
   if (status.counts.partitions == 0 && !status.follow && !status.backup) return;
-  const std::string line = WithRates(rates, CountsText(status, eta_seconds), LiveLineWidth());
+  const std::string line = FitProgressLine(rates, CountsText(status, eta_seconds), LimitSuffix(limit), LiveLineWidth());
   PrintProgressLine(line);
   TellSystemd("STATUS=" + line);
 }

@@ -8,6 +8,7 @@
 #include "fetcher/follow_notice.h"
 #include "tool/output/copy_figures.h"
 #include "tool/output/eta.h"
+#include "tool/status/limit_watch.h"
 #include "tool/status/run_status.h"
 
 namespace slipstream {
@@ -32,6 +33,7 @@ class ProgressPrinter {
   const bool json_;
   CopyRates rates_;
   EtaEstimator eta_;
+  LimitWatch limits_;
 };
 
 }  // namespace slipstream

@@ -33,6 +33,11 @@ uint64_t RunStatus::RecordsAtTarget() const {
   return records - std::min(records, static_cast<uint64_t>(replica_lag.value_or(0)));
 }
 
+bool RunStatus::MayBeBehind() const {
+  if (has_source) return counts.lag > 0 || counts.lag_unknown > 0;
+  return replicas && (replicas->max_lag > 0 || replicas->out_of_sync > 0);
+}
+
 CopiedClusters DescribeClusters(std::string flow, const std::vector<Endpoint>& source,
                                 const std::vector<Endpoint>& target) {
   return {.flow = std::move(flow), .source = JoinAddresses(source), .target = JoinAddresses(target)};

@@ -19,6 +19,7 @@
 #include "log/topic_partition.h"
 #include "log/trouble.h"
 #include "session/endpoint.h"
+#include "tool/status/copy_limit.h"
 #include "tool/status/run_history.h"
 
 namespace slipstream {
@@ -145,6 +146,9 @@ struct RunStatus {
   std::vector<RunHistory::Sample> history;                   // the server of the status has it
   std::optional<double> eta_seconds;                         // and this too
   bool is_starting = false;                                  // and this: it has not been ready yet
+  std::optional<double> bytes_per_second;                    // and these three
+  std::optional<CopyLimit> limit;
+  WaitTimes waits;
   std::optional<FollowFigures> follow;
   std::optional<BackupFigures> backup;
   std::optional<ReplicaFigures> replicas;
@@ -157,6 +161,7 @@ struct RunStatus {
 
   // Returns `records` without those that the brokers of a link's target still lack. The ETA follows its growth.
   uint64_t RecordsAtTarget() const;
+  bool MayBeBehind() const;
 };
 
 // Used on one thread.

@@ -135,6 +135,15 @@ std::string DescribeRun(const nlohmann::json& status) {
   return text + "\n";
 }
 
+std::string ExplainLimit(const nlohmann::json& status) {
+  const nlohmann::json& limit = status["limit"];
+  const std::string rate =
+      status.contains("bytes_per_second") ? HumanBytes(status.value("bytes_per_second", 0.0)) + "/s, " : "";
+  return fmt::format("{}limited by {}{}, {:.0f} % of the time\n  {}\n", rate, Cell(limit, "text"),
+                     limit.contains("address") ? " at " + Cell(limit, "address") : "", 100 * limit.value("share", 0.0),
+                     Cell(limit, "remedy"));
+}
+
 std::string DescribeShare(const nlohmann::json& status) {
   const size_t own = status["partition_states"].size(), elsewhere = status.value("partitions_elsewhere", size_t{0});
   if (elsewhere == 0) return "";
@@ -212,6 +221,7 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
                         clusters.value("source", ""), clusters.value("target", "files"));
   if (partitions.empty() && status.value("starting", false))
     text += "still starting: it has found no partition to copy yet; its log has the reason\n";
+  if (status.contains("limit")) text += ExplainLimit(status);
   if (status.contains("newest_moment_age_seconds")) text += DescribeNewestRestorePoint(status);
   if (status.contains("replicas")) text += DescribeReplicas(status["replicas"]);
   if (status.contains("target_brokers")) text += DescribeTargetBrokers(status["target_brokers"]);

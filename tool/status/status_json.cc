@@ -107,6 +107,18 @@ void WriteTargetBroker(std::string& json, const TargetBrokerStatus& broker) {
   if (!broker.advice.empty()) object.Text("advice", broker.advice);
 }
 
+void WriteLimit(std::string& json, const CopyLimit& limit) {
+  ObjectWriter object(json);
+  object.Text("by", NameOf(limit.what.cause));
+  if (limit.what.broker >= BrokerId{0}) {
+    object.Value("broker", limit.what.broker.value);
+    object.Text("address", limit.what.address);
+  }
+  object.Value("share", limit.share);
+  object.Text("text", DescribeLimit(limit.what));
+  object.Text("remedy", RemedyForLimit(limit.what));
+}
+
 void WriteTrouble(std::string& json, const std::pair<const TroubleKind, TroubleCount>& counted) {
   const TroubleText text = DescribeTrouble(counted.first);
   ObjectWriter object(json);
@@ -198,10 +210,15 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("lag", lag);
       object.Value("lag_unknown", lag_unknown);
       object.ValueIfKnown("replica_lag", status.replica_lag);
+      object.ValueIfKnown("bytes_per_second", status.bytes_per_second);
       object.ValueIfKnown("eta_seconds", status.eta_seconds);
       object.Value("keys_in_doubt", CountKeysInDoubt(status));
     }
     object.Value("failed", failed);
+    if (status.limit) {
+      object.Name("limit");
+      WriteLimit(json, *status.limit);
+    }
     object.List("troubles", CountTroubles(status), WriteTrouble);
     if (!status.audits.empty())
       object.List("audits", status.audits, [&](std::string& list, const AuditStatus& audit) {
