@@ -3,6 +3,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
@@ -85,9 +86,7 @@ std::string ChosenProfile(const std::string& profile, const AwsOutside& outside)
   return "default";
 }
 
-bool IgnoresEndpoints(const AwsOutside& outside) {
-  return absl::EqualsIgnoreCase(outside.variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true");
-}
+bool IgnoresEndpoints(const AwsOutside& outside) { return outside.IsOn("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); }
 
 // A profile's endpoint_url holds for all services, so that a token for MinIO or Ceph does not go to Amazon.
 std::string EndpointOfProfile(const AwsFiles& files, const std::string& name, const std::string& service,
@@ -115,6 +114,17 @@ absl::StatusOr<AwsCredentials> KeysOfSource(const std::string& credential_source
   if (credential_source == "EcsContainer") return AskContainerService(outside);
   if (credential_source == "Ec2InstanceMetadata") return AskInstanceService(outside);
   return absl::NotFoundError("it needs source_profile, credential_source or web_identity_token_file");
+}
+
+// These keys last for minutes, and AWS's tool renews them.
+absl::StatusOr<AwsCredentials> KeysOfAwsLogin(const std::string& profile, const AwsOutside& outside) {
+  const std::string quoted = absl::StrCat("'", absl::StrReplaceAll(profile, {{"'", R"('\'')"}}), "'");
+  absl::StatusOr<AwsCredentials> found =
+      RunCredentialProcess("aws configure export-credentials --format process --profile=" + quoted, outside);
+  if (!found.ok())
+    return Annotate(found.status(), absl::StrCat("profile '", profile, "' needs the AWS CLI and a recent `aws login`"));
+  found->origin = absl::StrCat("the `aws login` of profile '", profile, "'");
+  return found;
 }
 
 // `depth`: how many profiles have led here as their source_profile. kNotFound: the profile says nothing about keys.
@@ -150,13 +160,27 @@ absl::StatusOr<AwsCredentials> KeysOfProfile(const AwsFiles& files, const std::s
   }
   if (!has_keys && !profile["credential_process"].empty())
     return RunCredentialProcess(profile["credential_process"], outside);
+  if (!has_keys && !profile["login_session"].empty()) return KeysOfAwsLogin(name, outside);
   return WrittenKeys(profile["aws_access_key_id"], profile["aws_secret_access_key"], profile["aws_session_token"],
                      origin);
 }
 
 }  // namespace
 
-absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, const AwsOutside& outside) {
+AwsOutside WithSettingsOfProfile(const std::string& profile, AwsOutside outside) {
+  outside.variable = [profile, plain = outside](const std::string& name) {
+    std::string value = plain.variable(name);
+    if (!value.empty()) return value;
+    for (const char* setting : {"ca_bundle", "use_fips_endpoint", "use_dualstack_endpoint", "ec2_metadata_v1_disabled",
+                                "ec2_metadata_service_endpoint", "ec2_metadata_service_endpoint_mode"})
+      if (name == "AWS_" + absl::AsciiStrToUpper(setting)) return FindAwsSetting(profile, setting, plain);
+    return value;
+  };
+  return outside;
+}
+
+absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, const AwsOutside& plain) {
+  const AwsOutside outside = WithSettingsOfProfile(profile, plain);
   std::string missing;
   const auto is_found = [&missing](const absl::StatusOr<AwsCredentials>& found) {
     if (!absl::IsNotFound(found.status())) return true;
@@ -186,7 +210,8 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, co
 std::string FindAwsRegion(const std::string& profile, const AwsOutside& outside) {
   for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"})
     if (std::string region = outside.variable(name); !region.empty()) return region;
-  return FindAwsSetting(profile, "region", outside);
+  const std::string of_profile = FindAwsSetting(profile, "region", outside);
+  return of_profile.empty() ? outside.default_region : of_profile;
 }
 
 std::string FindAwsSetting(const std::string& profile, const std::string& name, const AwsOutside& outside) {

@@ -19,7 +19,11 @@ namespace slipstream {
 // who has refused; kUnavailable: a later try may work.
 absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, const AwsOutside& outside);
 
-// Returns AWS_REGION, AWS_DEFAULT_REGION or the profile's region; "": there is none.
+// Returns `outside`, in which the profile's settings stand in for variables that are not set, such as ca_bundle for
+// AWS_CA_BUNDLE.
+AwsOutside WithSettingsOfProfile(const std::string& profile, AwsOutside outside);
+
+// Returns AWS_REGION, AWS_DEFAULT_REGION, the profile's region or the default one; "": there is none.
 std::string FindAwsRegion(const std::string& profile, const AwsOutside& outside);
 
 // Returns a setting of the profile, such as "ca_bundle"; "": there is none.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "log/debug_log.h"
 #include "session/http/aws_credentials.h"
 
 namespace slipstream {
@@ -20,6 +21,7 @@ absl::StatusOr<AwsCredentials> AwsKeyCache::Get(std::chrono::system_clock::time_
   const bool is_usable = is_valid || (credentials_ && credentials_->outlives_expiry);
   if (is_usable && now < renew_at_) return *credentials_;
   absl::StatusOr<AwsCredentials> found = FindAwsCredentials(profile_, outside_);
+  SLIP_DEBUG("login", "keys for AWS: ", found.ok() ? found->origin : std::string(found.status().message()));
   if (!found.ok() && !is_usable) return found;
   if (found.ok()) credentials_ = *std::move(found);
   renew_at_ = std::max(credentials_->expires_at.value_or(never) - kAwsRenewalLead, now + kAwsRenewalPause);

@@ -21,8 +21,9 @@ namespace slipstream {
 namespace {
 
 constexpr char kContainerHost[] = "http://169.254.170.2", kInstanceService[] = "http://169.254.169.254";
-// Only machines of EC2 get a response from that address.
-constexpr std::chrono::seconds kLocalServiceTimeout{2};
+constexpr char kInstanceServiceIpv6[] = "http://[fd00:ec2::254]";
+// Only machines of EC2 get a response from these addresses.
+constexpr std::chrono::seconds kLocalServiceTimeout{2}, kTokenlessTimeout{1};
 
 // Parses "2026-12-25T21:43:00Z", also with a fraction or an offset such as "+01:00".
 std::optional<std::chrono::system_clock::time_point> ParseAwsTime(const std::string& text) {
@@ -76,9 +77,16 @@ absl::StatusOr<WebRequest> RequestToAws(WebRequest request, const AwsOutside& ou
   if (bundle.empty()) return request;
   absl::StatusOr<std::string> certificates = outside.read_file(bundle);
   if (!certificates.ok())
-    return absl::UnauthenticatedError(absl::StrCat("AWS_CA_BUNDLE: ", certificates.status().message()));
+    return absl::UnauthenticatedError(absl::StrCat("AWS_CA_BUNDLE or ca_bundle: ", certificates.status().message()));
   request.trusted_certificates = *std::move(certificates);
   return request;
+}
+
+std::string StsEndpoint(const AwsRole& role, const AwsOutside& outside) {
+  // GovCloud's usual hosts conform to FIPS already, and there is no global host that does.
+  const bool is_fips = outside.IsOn("AWS_USE_FIPS_ENDPOINT") && !absl::StartsWith(role.region, "us-gov-");
+  return AwsEndpoint("AWS_ENDPOINT_URL_STS", is_fips ? "sts-fips" : "sts",
+                     is_fips && role.region.empty() ? "us-east-1" : role.region, outside, role.endpoint);
 }
 
 absl::StatusOr<WebRequest> RequestToSts(const char* action, const AwsRole& role, NamedValues form,
@@ -88,7 +96,7 @@ absl::StatusOr<WebRequest> RequestToSts(const char* action, const AwsRole& role,
                              {"RoleArn", role.arn},
                              {"RoleSessionName", role.session_name.empty() ? "slipstream" : role.session_name}});
   return RequestToAws({.method = "POST",
-                       .url = AwsEndpoint("AWS_ENDPOINT_URL_STS", "sts", role.region, outside, role.endpoint) + "/",
+                       .url = StsEndpoint(role, outside) + "/",
                        .headers = {{"Content-Type", "application/x-www-form-urlencoded; charset=utf-8"}},
                        .body = JoinQuery(form)},
                       outside);
@@ -122,7 +130,16 @@ bool IsSafeForContainerToken(absl::string_view url) {
   return !absl::StrContains(authority, '@') && std::ranges::find(kLocal, host) != kLocal.end();
 }
 
+std::string InstanceServiceUrl(const AwsOutside& outside) {
+  const std::string named = outside.variable("AWS_EC2_METADATA_SERVICE_ENDPOINT");
+  if (!named.empty()) return std::string(absl::StripSuffix(named, "/"));
+  const bool is_ipv6 = absl::EqualsIgnoreCase(outside.variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "ipv6");
+  return is_ipv6 ? kInstanceServiceIpv6 : kInstanceService;
+}
+
 }  // namespace
+
+bool AwsOutside::IsOn(const std::string& name) const { return absl::EqualsIgnoreCase(variable(name), "true"); }
 
 const char* AwsDomainOf(const std::string& region) {
   if (absl::StartsWith(region, "cn-")) return "amazonaws.com.cn";
@@ -208,10 +225,8 @@ absl::StatusOr<AwsCredentials> AskContainerService(const AwsOutside& outside) {
 }
 
 absl::StatusOr<AwsCredentials> AskInstanceService(const AwsOutside& outside) {
-  if (absl::EqualsIgnoreCase(outside.variable("AWS_EC2_METADATA_DISABLED"), "true"))
-    return absl::NotFoundError("AWS_EC2_METADATA_DISABLED is true");
-  const std::string named = outside.variable("AWS_EC2_METADATA_SERVICE_ENDPOINT");
-  const std::string service(named.empty() ? kInstanceService : absl::StripSuffix(named, "/"));
+  if (outside.IsOn("AWS_EC2_METADATA_DISABLED")) return absl::NotFoundError("AWS_EC2_METADATA_DISABLED is true");
+  const std::string service = InstanceServiceUrl(outside);
   bool has_responded = false;  // then this is EC2, and an error may pass
   AwsOutside watched = outside;
   watched.send = [&](const WebRequest& request) {
@@ -220,22 +235,26 @@ absl::StatusOr<AwsCredentials> AskInstanceService(const AwsOutside& outside) {
     return response;
   };
   const auto ask = [&](const char* method, const std::string& path, NamedValues headers) {
-    return AskAws({.method = method,
-                   .url = service + path,
-                   .headers = std::move(headers),
-                   .proxy = "",
-                   .timeout = kLocalServiceTimeout},
-                  "the metadata service of EC2", "", watched);
+    const std::chrono::seconds timeout = headers.empty() ? kTokenlessTimeout : kLocalServiceTimeout;
+    return AskAws(
+        {.method = method, .url = service + path, .headers = std::move(headers), .proxy = "", .timeout = timeout},
+        "the metadata service of EC2", "", watched);
   };
   const absl::StatusOr<std::string> token =
       ask("PUT", "/latest/api/token", {{"X-aws-ec2-metadata-token-ttl-seconds", "60"}});
   if (absl::IsUnavailable(token.status()) && has_responded) return token.status();
-  if (!token.ok())
+  const auto without_token = [&token] {
     return absl::NotFoundError(
         absl::StrCat(token.status().message(), " (in a container on EC2 its hop limit must be 2)"));
-  const NamedValues with_token = {{"X-aws-ec2-metadata-token", *token}};
+  };
+  if (!token.ok() && outside.IsOn("AWS_EC2_METADATA_V1_DISABLED")) return without_token();
+
+  // The hop limit drops only the response with the token, and version 1 of the service needs none.
+  NamedValues with_token;
+  if (token.ok()) with_token.emplace_back("X-aws-ec2-metadata-token", *token);
   const std::string roles = "/latest/meta-data/iam/security-credentials/";
   const absl::StatusOr<std::string> listed = ask("GET", roles, with_token);
+  if (!token.ok() && !listed.ok()) return without_token();
   if (absl::IsUnauthenticated(listed.status())) return absl::NotFoundError("this EC2 instance has no role");
   SLIP_RETURN_IF_ERROR(listed.status());
   const std::string role = listed->substr(0, listed->find('\n'));

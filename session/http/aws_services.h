@@ -26,6 +26,9 @@ struct AwsOutside {
   std::function<absl::StatusOr<std::string>(const std::string& path)> read_file;
   std::function<absl::StatusOr<std::string>(const std::string& command)> run;  // returns its output
   WebSender send;
+  std::string default_region = {};  // for STS, if neither the environment nor the profile has one
+
+  bool IsOn(const std::string& name) const;  // the variable is "true"
 };
 
 struct AwsRole {

@@ -56,7 +56,7 @@ absl::StatusOr<AwsCredentials> FindMskKeys(const MskClient& client, const std::s
   }
   AwsRole role = client.role;
   if (role.region.empty()) role.region = region;
-  return AssumeRole(role, own, outside);
+  return AssumeRole(role, own, WithSettingsOfProfile(client.profile, outside));
 }
 
 absl::StatusOr<Credential> FetchMskKeys(const MskClient& client, const AwsOutside& outside) {

@@ -32,7 +32,10 @@ class AwsCredentialsTest : public ::testing::Test {
                                if (!files_.contains(path)) return absl::NotFoundError(path);
                                return files_[path];
                              },
-                             .run = [](const std::string&) -> absl::StatusOr<std::string> { return kRoleJson; },
+                             .run = [this](const std::string& command) -> absl::StatusOr<std::string> {
+                               command_ = command;
+                               return kRoleJson;
+                             },
                              .send = [this](const WebRequest& request) -> absl::StatusOr<WebResponse> {
                                requests_.push_back(request);
                                if (!responses_.contains(request.url)) return absl::UnavailableError("nobody listens");
@@ -49,6 +52,7 @@ class AwsCredentialsTest : public ::testing::Test {
   std::map<std::string, std::string> environment_ = {{"HOME", "/home"}, {"AWS_EC2_METADATA_DISABLED", "true"}}, files_;
   std::map<std::string, WebResponse> responses_;
   std::vector<WebRequest> requests_;
+  std::string command_;
 };
 
 TEST_F(AwsCredentialsTest, LinesMayEndWithCarriageReturns) {
@@ -145,6 +149,36 @@ TEST_F(AwsCredentialsTest, AnInstanceAsksForASessionFirstAndUsesNoProxy) {
   EXPECT_EQ(requests_.front().method, "PUT");
   EXPECT_THAT(requests_.back().headers, Contains(Pair("X-aws-ec2-metadata-token", "session")));
   EXPECT_EQ(requests_.back().proxy, "");
+}
+
+TEST_F(AwsCredentialsTest, AnInstanceDoesWithoutASessionUnlessThatIsForbidden) {
+  const std::string service = "http://instance.test", roles = service + "/latest/meta-data/iam/security-credentials/";
+  environment_ = {{"AWS_EC2_METADATA_SERVICE_ENDPOINT", service}};
+  responses_ = {{roles, {401, ""}}, {roles + "copy", {200, kRoleJson}}};
+  EXPECT_THAT(Found(), HasSubstr("hop limit"));
+  responses_[roles] = {200, "copy"};
+  EXPECT_EQ(Found(), "JSON");
+  files_["/.aws/config"] = "[default]\nec2_metadata_v1_disabled = true\n";
+  EXPECT_THAT(Found(), HasSubstr("hop limit"));
+}
+
+TEST_F(AwsCredentialsTest, TheToolOfAwsHandsOutTheKeysOfItsLogin) {
+  files_["/home/.aws/config"] = "[profile team's]\nlogin_session = arn:u\n";
+  EXPECT_EQ(Found("team's"), "JSON");
+  EXPECT_EQ(command_, R"(aws configure export-credentials --format process --profile='team'\''s')");
+}
+
+TEST_F(AwsCredentialsTest, StsGetsTheCasAndTheFipsHostOfTheProfile) {
+  files_ = {{"/token", "token"}, {"/ca", "certificates"}};
+  files_["/home/.aws/config"] =
+      "[default]\nrole_arn = r\nweb_identity_token_file = /token\nca_bundle = /ca\nuse_fips_endpoint = true\n";
+  for (const auto& [region, host] : std::map<std::string, std::string>{
+           {"", "sts-fips.us-east-1"}, {"us-west-2", "sts-fips.us-west-2"}, {"us-gov-west-1", "sts.us-gov-west-1"}}) {
+    environment_["AWS_REGION"] = region;
+    responses_ = {{absl::StrCat("https://", host, ".amazonaws.com/"), {200, kRoleXml}}};
+    EXPECT_EQ(Found(), "ROLE");
+    EXPECT_EQ(requests_.back().trusted_certificates, "certificates");
+  }
 }
 
 }  // namespace
