@@ -18,8 +18,7 @@ constexpr std::chrono::seconds kS3StallMax{30};
 // Returns "" for the CAs of the system.
 absl::StatusOr<std::string> ReadS3Certificates(const S3Settings& settings, const AwsOutside& outside) {
   std::string file = settings.ca_file;
-  if (file.empty()) file = outside.variable("AWS_CA_BUNDLE");
-  if (file.empty()) file = FindAwsSetting(settings.profile, "ca_bundle", outside);
+  if (file.empty()) file = WithSettingsOfProfile(settings.profile, outside).variable("AWS_CA_BUNDLE");
   if (file.empty()) return "";
   absl::StatusOr<std::string> certificates = outside.read_file(file);
   if (!certificates.ok())
@@ -29,11 +28,22 @@ absl::StatusOr<std::string> ReadS3Certificates(const S3Settings& settings, const
   return certificates;
 }
 
+// STS may be Amazon's, or a part of the store. So the store's CAs count beside the usual ones.
+WebSender AlsoTrusting(std::string certificates, WebSender send) {
+  return [certificates = std::move(certificates), send = std::move(send)](WebRequest request) {
+    absl::StatusOr<WebResponse> response = send(request);
+    if (!absl::IsUnauthenticated(response.status())) return response;
+    request.trusted_certificates = certificates;
+    return send(request);
+  };
+}
+
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenS3Store(const std::string& location, const StoreOptions& options) {
   static const std::atomic<bool> never = false;
   const std::atomic<bool>& stop = options.stop == nullptr ? never : *options.stop;
-  const AwsOutside aws = SystemAwsOutside(stop);
+  AwsOutside aws = SystemAwsOutside(stop);
   SLIP_ASSIGN_OR_RETURN(std::string certificates, ReadS3Certificates(options.s3, aws));
+  if (!options.s3.ca_file.empty()) aws.send = AlsoTrusting(certificates, aws.send);
   const auto connections = std::make_shared<WebConnections>(std::move(certificates), kS3StallMax, stop);
   const auto send = [connections](const WebTransfer& transfer) { return connections->Send(transfer); };
   return MakeS3Store(location, options, {aws, send, SystemStoreClock()});

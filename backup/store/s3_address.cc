@@ -76,17 +76,17 @@ absl::StatusOr<S3Address> FindS3Address(const std::string& location, const S3Set
   SLIP_RETURN_IF_ERROR(ParseS3Location(location, address));
   SLIP_RETURN_IF_ERROR(ParseS3Endpoint(
       settings.endpoint.empty() ? FindS3Endpoint(settings.profile, outside) : settings.endpoint, address));
+  const bool is_amazon = address.endpoint.empty() || absl::StrContains(address.endpoint, ".amazonaws.");
+  if (is_amazon && absl::EndsWith(address.bucket, "--x-s3"))
+    return absl::InvalidArgumentError(absl::StrCat(
+        address.bucket, " is a directory bucket, which cannot list objects in order; use a general purpose bucket"));
   address.region = settings.region.empty() ? FindAwsRegion(settings.profile, outside) : settings.region;
   if (address.region.empty()) address.region = address.is_google ? "auto" : "us-east-1";
   if (!IsS3Region(address.region))
     return absl::InvalidArgumentError(absl::StrCat("'", address.region, "' is no region, such as eu-west-1"));
-  const auto is_on = [&](const std::string& name) {
-    const std::string variable = outside.variable("AWS_" + absl::AsciiStrToUpper(name));
-    return absl::EqualsIgnoreCase(variable.empty() ? FindAwsSetting(settings.profile, name, outside) : variable,
-                                  "true");
-  };
-  address.service =
-      absl::StrCat(is_on("use_fips_endpoint") ? "s3-fips" : "s3", is_on("use_dualstack_endpoint") ? ".dualstack" : "");
+  const AwsOutside configured = WithSettingsOfProfile(settings.profile, outside);
+  address.service = absl::StrCat(configured.IsOn("AWS_USE_FIPS_ENDPOINT") ? "s3-fips" : "s3",
+                                 configured.IsOn("AWS_USE_DUALSTACK_ENDPOINT") ? ".dualstack" : "");
   const bool fits_host_name =
       IsAlphanumericOr("-", address.bucket) && std::ranges::none_of(address.bucket, absl::ascii_isupper);
   const std::string style = FindAwsSetting(settings.profile, "s3.addressing_style", outside);

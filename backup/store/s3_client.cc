@@ -5,6 +5,7 @@
 #include <set>
 
 #include "backup/store/s3_responses.h"
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "session/http/xml_text.h"
 
@@ -27,7 +28,7 @@ S3Action ActionOfS3Request(const S3Request& request) {
 
 // "503 SlowDown (Please reduce your request rate.)". The rest of a body may quote the request's headers.
 std::string DescribeS3Response(const WebTransferResponse& response, const AwsKeys& keys) {
-  const std::string code = S3ErrorCode(response), message = ReadXmlText(response.body, "Message");
+  const std::string code = ReadXmlText(response.body, "Code"), message = ReadXmlText(response.body, "Message");
   return QuoteServer(absl::StrCat(response.status, " ", code, message.empty() ? "" : absl::StrCat(" (", message, ")")),
                      keys.session_token.Reveal());
 }
@@ -66,6 +67,10 @@ absl::StatusOr<WebTransferResponse> S3Client::Attempt(const S3Request& request) 
     SLIP_ASSIGN_OR_RETURN(WebTransferResponse response, SignAndSend(request, credentials.keys, signed_region));
     LearnTime(response);
     if (response.status / 100 == 2) {
+      // S3 may send the status before it knows the outcome. The body of a GET is an object, whatever it looks like.
+      if (request.method != "GET" && !ReadXmlText(response.body, "Code").empty())
+        return absl::UnavailableError(
+            absl::StrCat(server, " responds ", DescribeS3Response(response, credentials.keys)));
       if (!request.is_whole || request.is_whole(response)) return response;
       return absl::UnavailableError(absl::StrCat(server, " sends a response that is incomplete, or not one of S3"));
     }
@@ -73,6 +78,8 @@ absl::StatusOr<WebTransferResponse> S3Client::Attempt(const S3Request& request) 
 
     const S3Verdict verdict = JudgeS3Response(response, signed_region);
     const std::string what = absl::StrCat(server, " responds ", DescribeS3Response(response, credentials.keys));
+    SLIP_DEBUG("retry", request.method, " ", NameOf(request.name), " with the keys from ", credentials.origin, ": ",
+               what);
     if (verdict == S3Verdict::kRetry) return absl::UnavailableError(what);
     if (verdict == S3Verdict::kFinal || !corrected.insert(verdict).second) {
       const std::string remedy = RemedyForS3Refusal(response, ActionOfS3Request(request).right, credentials.origin);

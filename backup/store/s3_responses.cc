@@ -26,6 +26,19 @@ bool AreS3KeysRefused(absl::string_view code) {
       code, {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidAccessKeyId", "SignatureDoesNotMatch"});
 }
 
+// Cloudflare's code, and Google's two.
+bool IsS3ObjectLocked(absl::string_view code) {
+  return IsS3CodeAmong(code, {"ObjectLockedByBucketPolicy", "RetentionPolicyNotMet", "ObjectUnderActiveHold"});
+}
+
+// These may come with any status. Throttling has many codes, such as "KMS.ThrottlingException".
+bool IsS3ErrorPassing(absl::string_view code) {
+  return absl::StrContains(code, "Throttl") ||
+         IsS3CodeAmong(code, {"SlowDown", "TooManyRequestsException", "RequestLimitExceeded", "BandwidthLimitExceeded",
+                              "PriorRequestNotComplete", "RequestTimeout", "RequestTimeoutException", "IncompleteBody",
+                              "ClientDisconnect", "TemporaryRedirect"});
+}
+
 }  // namespace
 
 std::string S3ErrorCode(const WebTransferResponse& response) {
@@ -41,12 +54,16 @@ S3Verdict JudgeS3Response(const WebTransferResponse& response, const std::string
       status <= 400 && !region.empty() && region != signed_region)
     return S3Verdict::kWrongRegion;
   if (AreS3KeysRefused(code)) return S3Verdict::kWrongKeys;
+  if (IsS3ObjectLocked(code)) return S3Verdict::kFinal;
   // 409: another request for the object runs. 307: a new bucket is not known to all servers yet.
   if ((status >= 500 && status != 501 && status != 505) || status == 408 || status == 409 || status == 429 ||
-      code == "TemporaryRedirect" || IsS3ChecksumMismatch(response) ||
-      IsS3CodeAmong(code, {"SlowDown", "RequestTimeout", "IncompleteBody", "KMS.ThrottlingException"}))
+      IsS3ChecksumMismatch(response) || IsS3ErrorPassing(code))
     return S3Verdict::kRetry;
   return S3Verdict::kFinal;
+}
+
+bool IsS3NameTaken(const WebTransferResponse& response) {
+  return response.status == 412 || IsS3ObjectLocked(S3ErrorCode(response));
 }
 
 bool IsS3ChecksumMismatch(const WebTransferResponse& response) {
@@ -66,6 +83,8 @@ std::string RemedyForS3Refusal(const WebTransferResponse& response, absl::string
   if (code == "InvalidObjectState")
     return "the object is archived: bring it back with `aws s3api restore-object`, and try again when that has ended";
   if (code == "RequestTimeTooSkewed") return "set this machine's clock";
+  if (IsS3ObjectLocked(code)) return "the bucket's lock protects the object: try again when that has ended";
+  if (code == "IllegalLocationConstraintException") return "name the bucket's region with --region";
   if (code == "InvalidStorageClass") return "choose a storage class that this store has";
   if (AreS3KeysRefused(code)) return absl::StrCat("check the keys from ", origin_of_keys);
   if (absl::StartsWith(code, "KMS.")) return "check the KMS key, and allow kms:GenerateDataKey and kms:Decrypt for it";

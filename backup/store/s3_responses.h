@@ -26,6 +26,8 @@ enum class S3Verdict {
 };
 S3Verdict JudgeS3Response(const WebTransferResponse& response, const std::string& signed_region);
 
+// Returns true if a PUT is refused because the object exists. A locked bucket says so before it looks at the condition.
+bool IsS3NameTaken(const WebTransferResponse& response);
 bool IsS3ChecksumMismatch(const WebTransferResponse& response);
 // Returns the region that a response names; "": none.
 std::string RegionOfS3Bucket(const WebTransferResponse& response);

@@ -75,7 +75,7 @@ class S3Store final : public ObjectStore {
       put.headers.emplace_back(is_google() ? "x-goog-storage-class" : "x-amz-storage-class", settings_.storage_class);
     const bool may_refuse_condition = !is_probed_ && condition_ != Condition::kRefused;
     put.expects = [&](const WebTransferResponse& got) {
-      return got.status == 412 || (got.status == 501 && may_refuse_condition);
+      return IsS3NameTaken(got) || (got.status == 501 && may_refuse_condition);
     };
     for (int round = 0; round < 3; ++round) {  // the object may be deleted between the two requests
       SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, client_.Send(put));
@@ -85,7 +85,7 @@ class S3Store final : public ObjectStore {
         if (absl::IsUnauthenticated(created)) condition_ = Condition::kChecked;  // the store lacks something else
         return created;
       }
-      if (response.status != 412) return absl::OkStatus();
+      if (!IsS3NameTaken(response)) return absl::OkStatus();
       if (absl::Status stored = Compare(name, pieces, kind); !absl::IsNotFound(stored)) return stored;
     }
     return absl::UnavailableError(
@@ -198,11 +198,7 @@ class S3Store final : public ObjectStore {
       headers.emplace_back(
           is_google() ? "x-goog-encryption-kms-key-name" : "x-amz-server-side-encryption-aws-kms-key-id",
           settings_.kms_key_id);
-    return {.method = "PUT",
-            .name = name,
-            .headers = std::move(headers),
-            .body = pieces,
-            .expects = [](const WebTransferResponse& response) { return response.status == 412; }};
+    return {.method = "PUT", .name = name, .headers = std::move(headers), .body = pieces, .expects = IsS3NameTaken};
   }
 
   // kNotFound: the object does not exist. Ceph responds 403 then if the keys may list only a prefix.
@@ -293,10 +289,10 @@ class S3Store final : public ObjectStore {
   absl::StatusOr<Condition> ProbeCondition() {
     if (condition_ == Condition::kRefused) return Condition::kRefused;
     S3Request put = Put(kS3ProbeCondition, kS3ProbeContent, ContentMd5Header(kS3ProbeContent));
-    put.expects = [](const WebTransferResponse& response) { return response.status == 412 || response.status == 501; };
+    put.expects = [](const WebTransferResponse& response) { return IsS3NameTaken(response) || response.status == 501; };
     for (int write = 0; write < kS3ProbeWritesMax; ++write) {
       SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, client_.Send(put));
-      if (response.status == 412) return Condition::kChecked;
+      if (IsS3NameTaken(response)) return Condition::kChecked;
       if (response.status != 501) continue;
       // The store may lack something else, such as the encryption.
       std::erase_if(put.headers, [](const auto& header) { return absl::EndsWithIgnoreCase(header.first, "-match"); });
@@ -312,7 +308,7 @@ class S3Store final : public ObjectStore {
     const uint32_t crc = Crc32cOfPieces(kS3ProbeContent);
     const auto write = [this](const char* name, uint32_t claimed) {
       S3Request put = Put(name, kS3ProbeContent, CrcHeader(claimed));
-      put.expects = [](const WebTransferResponse& got) { return got.status == 412 || IsS3ChecksumMismatch(got); };
+      put.expects = [](const WebTransferResponse& got) { return IsS3NameTaken(got) || IsS3ChecksumMismatch(got); };
       put.attempts_max = kS3ProbeAttemptsMax;
       return client_.Send(put);
     };
@@ -335,6 +331,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> MakeS3Store(const std::string& loca
                                                          S3Outside outside) {
   SLIP_RETURN_IF_ERROR(CheckS3Settings(options.s3));
   SLIP_ASSIGN_OR_RETURN(const S3Address address, FindS3Address(location, options.s3, outside.aws));
+  if (address.endpoint.empty()) outside.aws.default_region = options.s3.region;  // other stores have other regions
   return std::make_unique<S3Store>(address, options, std::move(outside));
 }
 

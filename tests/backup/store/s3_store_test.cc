@@ -77,6 +77,7 @@ TEST_F(S3StoreTest, RefusesMalformedSettingsWithoutQuotingKeys) {
       {"s3://", {}},
       {"s3://id:the-secret@b/p", {}},
       {"s3://b/../p", {}},
+      {"s3://b--euw1-az1--x-s3/p", {}},
       {"s3://b", {.endpoint = "https://id:the-secret@store.example"}},
       {"s3://b", {.endpoint = "ftp://store.example"}},
       {"s3://b", {.region = "eu west"}},
@@ -108,6 +109,41 @@ TEST_F(S3StoreTest, RepeatsFailuresThatMayPassAsOneTrouble) {
   bucket_.elapsed += std::chrono::minutes(1);
   EXPECT_EQ(Create("b", "x"), absl::OkStatus());
   EXPECT_THAT(troubles_, testing::ElementsAre(testing::_, absl::OkStatus()));
+}
+
+TEST_F(S3StoreTest, RepeatsAnErrorWhateverItsStatus) {
+  bucket_.script = {S3Error(200, "InternalError"), S3Error(400, "ThrottlingException"),
+                    S3Error(400, "ClientDisconnect")};
+  const std::string like_an_error = S3Error(200, "InternalError").body;
+  EXPECT_EQ(Create("a", like_an_error), absl::OkStatus());
+  EXPECT_EQ(store().Read("a").value(), like_an_error);
+  EXPECT_EQ(store().request_count(), 5u);
+}
+
+TEST_F(S3StoreTest, ALockThatRefusesASecondWriteServesAsCondition) {
+  for (const WebTransferResponse& locked :
+       {S3Error(403, "ObjectLockedByBucketPolicy"), S3Error(409, "ObjectLockedByBucketPolicy"),
+        S3Error(403, "RetentionPolicyNotMet")}) {
+    bucket_.script = {locked};
+    EXPECT_TRUE(store().Probe().value());
+    ASSERT_EQ(Create("a", "ours"), absl::OkStatus());
+    bucket_.script = {locked};
+    EXPECT_EQ(Create("a", "ours"), absl::OkStatus());
+    bucket_.script = {locked};
+    EXPECT_TRUE(absl::IsAlreadyExists(Create("a", "mine")));
+    bucket_.script = {locked};
+    EXPECT_THAT(store().Delete("a").ToString(), HasSubstr("the bucket's lock"));
+  }
+  EXPECT_THAT(troubles_, testing::IsEmpty());
+}
+
+TEST_F(S3StoreTest, StsGetsTheRegionOfTheBucketIfItHasNone) {
+  bucket_.variables = {{"AWS_EC2_METADATA_DISABLED", "true"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/token"}};
+  bucket_.files["/token"] = "token";
+  options_.s3.region = "eu-south-2";
+  EXPECT_THAT(Create("a", "x").ToString(), HasSubstr("sts.eu-south-2."));
+  bucket_.variables["AWS_REGION"] = "eu-west-1";
+  EXPECT_THAT(Create("a", "x").ToString(), HasSubstr("sts.eu-west-1."));
 }
 
 TEST_F(S3StoreTest, GivesUpWhenItsPatienceEnds) {
@@ -248,6 +284,7 @@ TEST_F(S3StoreTest, FollowsTheBucketToItsRegion) {
 TEST_F(S3StoreTest, RefusalsNameTheirRemedyAndNoSecret) {
   const std::vector<std::pair<WebTransferResponse, std::string>> cases = {
       {S3Error(404, "NoSuchBucket"), "create the bucket"},
+      {S3Error(400, "IllegalLocationConstraintException"), "--region"},
       {S3Error(404, ""), "check that the endpoint"},
       {S3Error(403, "AccessDenied"), "must allow s3:GetObject"},
       {S3Error(403, "InvalidObjectState"), "restore-object"},
