@@ -8,6 +8,7 @@
 #include <iterator>
 #include <numeric>
 
+#include "backup/encryption/encrypted_store.h"
 #include "backup/format/backup_file.h"
 #include "backup/format/lost_entries.h"
 #include "backup/store/failed_reads.h"
@@ -36,6 +37,11 @@ absl::Status OtherClusterInBackup(const ObjectStore& store, const std::string& f
   return absl::FailedPreconditionError(
       absl::StrCat(store.location(), " is the backup of cluster ", found, ", but the source is cluster ", source,
                    ". Check --bootstrap-server; a new or restored cluster needs another --to"));
+}
+
+// The name of a mark lets a prune delete. Everybody who may write can make a name, but a seal needs the key.
+absl::Status CheckSealOfMark(ObjectStore& store, const char* folder, int64_t state) {
+  return KeyRingOf(store) == nullptr ? absl::OkStatus() : store.Read(NumberedName(folder, state)).status();
 }
 
 }  // namespace
@@ -89,9 +95,28 @@ absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::str
   return catalog;
 }
 
+absl::Status Catalog::LoadPruneMarks() {
+  SLIP_ASSIGN_OR_RETURN(std::vector<int64_t> marks, ListNumbers(*store_, kPrunedFolder));
+  for (size_t i = 0; i < marks.size(); ++i) {
+    const int64_t state = marks[i];
+    const absl::Status sealed = CheckSealOfMark(*store_, kPrunedFolder, state);
+    if (!sealed.ok() && !IsLost(sealed)) return sealed;
+    if (sealed.ok()) oldest_state_ = state;
+    if (absl::IsDataLoss(sealed)) unsealed_marks_.push_back(state);
+    // Nobody can check this seal now, and that of its horizon may be archived too. A finished deletion vouches for it.
+    if (IsArchived(sealed) || IsBadSector(sealed)) {
+      SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(*store_, kLogFolder));
+      if (!entries.empty() && entries.front() == state) oldest_state_ = state;
+    }
+    if (absl::IsNotFound(sealed)) {  // a prune has stored a later mark meanwhile
+      SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> later, ListNumbers(*store_, kPrunedFolder, marks.back()));
+      marks.insert(marks.end(), later.begin(), later.end());
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Catalog::LoadHorizons() {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> pruned, ListNumbers(*store_, kPrunedFolder));
-  oldest_state_ = pruned.empty() ? 0 : pruned.back();
   SLIP_ASSIGN_OR_RETURN(horizons_, ListNumbers(*store_, kHorizonFolder, oldest_state_));
   if (horizons_.empty()) return absl::OkStatus();
   // The prune of an earlier release writes nothing into pruned/. It has carried out a horizon if the entries before
@@ -99,13 +124,18 @@ absl::Status Catalog::LoadHorizons() {
   const absl::Status first = store_->Read(NumberedName(kLogFolder, std::max<int64_t>(oldest_state_, 1))).status();
   if (!absl::IsNotFound(first)) return absl::IsDataLoss(first) ? absl::OkStatus() : first;
   SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(*store_, kLogFolder));
-  for (const int64_t horizon : horizons_)
-    if (entries.empty() || horizon <= entries.front()) oldest_state_ = horizon;
+  for (const int64_t horizon : horizons_) {
+    if (!entries.empty() && horizon > entries.front()) break;
+    const absl::Status sealed = CheckSealOfMark(*store_, kHorizonFolder, horizon);
+    if (!sealed.ok() && !IsLost(sealed)) return sealed;
+    if (sealed.ok()) oldest_state_ = horizon;
+  }
   std::erase_if(horizons_, [this](int64_t horizon) { return horizon <= oldest_state_; });
   return absl::OkStatus();
 }
 
 absl::Status Catalog::Load() {
+  SLIP_RETURN_IF_ERROR(LoadPruneMarks());
   SLIP_RETURN_IF_ERROR(LoadHorizons());
   SLIP_ASSIGN_OR_RETURN(states_, ListNumbers(*store_, kStateFolder));
   const int64_t last_state = states_.empty() ? 0 : states_.back();

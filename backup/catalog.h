@@ -56,6 +56,8 @@ class Catalog {
   // The later states that prunes have chosen to be the oldest one, rising.
   // The restore points before them are still whole.
   const std::vector<int64_t>& horizons() const { return horizons_; }
+  // The objects in pruned/ of an encrypted backup that the key does not unseal. Their names alone do not count.
+  const std::vector<int64_t>& unsealed_marks() const { return unsealed_marks_; }
   const std::vector<int64_t>& states() const { return states_; }
   // Returns the newest state that is known to have been stored, even if the store has lost it. 0: there is none.
   int64_t LastKnownState() const;
@@ -88,6 +90,7 @@ class Catalog {
   explicit Catalog(ObjectStore& store) : store_(&store) {}
 
   absl::Status Load();
+  absl::Status LoadPruneMarks();
   absl::Status LoadHorizons();
   absl::StatusOr<CatalogEntry> Read(const char* folder, int64_t number) const;
   // Reads several at once. Calls `take` in their order, until it returns an error.
@@ -110,7 +113,7 @@ class Catalog {
   Timestamp recent_since_;
   std::vector<int64_t> states_;
   int64_t oldest_state_ = 0;
-  std::vector<int64_t> horizons_;
+  std::vector<int64_t> horizons_, unsealed_marks_;
   int64_t unread_state_ = 0;  // the newest state, if Load could not read it
   bool wants_state_ = false;
   mutable std::set<std::string> archived_;

@@ -15,6 +15,7 @@
 #include "backup/object_needs.h"
 #include "backup/prune_plan.h"
 #include "backup/restore_plan.h"
+#include "log/debug_log.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
 
@@ -175,6 +176,16 @@ absl::Status WriteHorizons(ObjectStore& store, const PrunePlan& plan) {
                      {"held", plan.added->is_held ? 1 : 0}});
 }
 
+// Deletes the marks that count for nothing, so that their names are free for real ones.
+absl::Status ClearUnsealedMarks(const Catalog& catalog, Timestamp now) {
+  for (const int64_t state : catalog.unsealed_marks()) {
+    SLIP_RETURN_IF_ERROR(catalog.store().Delete(NumberedName(kPrunedFolder, state)));
+    // The deleted entries show that this mark was real.
+    if (state == catalog.oldest_state()) SLIP_RETURN_IF_ERROR(BeginDeletion(catalog.store(), state, now));
+  }
+  return absl::OkStatus();
+}
+
 // Describes these restore points, and the objects that `garbage` has and `before` has not.
 PrunedPart DescribePart(std::span<const RestorePointSummary> restore_points, const Garbage& garbage,
                         const Garbage& before) {
@@ -200,6 +211,8 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
   SLIP_RETURN_IF_ERROR(CheckThatItIsOneBackup(catalog));
   SLIP_ASSIGN_OR_RETURN(const PruneFacts facts, ReadPruneFacts(catalog));
   const PrunePlan plan = PlanPrune(facts, keep, options.grace);
+  SLIP_DEBUG("decision", "prune: of ", facts.restore_points.size(), " restore points, ", plan.deleted + plan.marked,
+             " are older than ", keep.count(), " ms, and the grace of ", plan.deleted, " has ended");
   SLIP_ASSIGN_OR_RETURN(const CatalogDamage damage, catalog.FindNewestDamage());
   // Only the backup can store entries, so a note makes its next search read this one. The prune fails below anyway.
   if (!damage.status.ok() && damage.number >= plan.oldest_state && !options.dry_run)
@@ -214,6 +227,7 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
   absl::Status failure = due.status();
   if (!options.dry_run) {
     SLIP_RETURN_IF_ERROR(WriteWithRoom(store, plan.oldest_state, due, [&] { return WriteHorizons(store, plan); }));
+    if (failure.ok()) failure = ClearUnsealedMarks(catalog, facts.now);
     if (failure.ok() && plan.oldest_state > facts.oldest_state)
       failure = WriteWithRoom(store, plan.oldest_state, due,
                               [&] { return BeginDeletion(store, plan.oldest_state, facts.now); });
@@ -232,6 +246,7 @@ absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::mi
                      .deletion_at = gone < plan.deleted && !plan.is_held ? facts.now : plan.deletion_at,
                      .is_held = plan.is_held,
                      .withdrawn = plan.withdrawn.size(),
+                     .unsealed_marks = catalog.unsealed_marks().size(),
                      .failure = NothingIsDeleted(catalog, failure)};
 }
 

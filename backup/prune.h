@@ -31,11 +31,12 @@ struct PruneResult {
   size_t restore_points = 0;  // before the prune
   Timestamp oldest;           // the oldest restore point that `keep` needs; -1: the backup is younger than `keep`
   PrunedPart deleted;
-  PrunedPart marked;      // by this prune and earlier ones; they can still be restored
-  Timestamp deletion_at;  // as in PrunePlan
-  bool is_held = false;   // as in PrunePlan
-  size_t withdrawn = 0;   // horizons of earlier prunes
-  absl::Status failure;   // why `deleted` is empty, although the restore points are marked; some objects may be gone
+  PrunedPart marked;          // by this prune and earlier ones; they can still be restored
+  Timestamp deletion_at;      // as in PrunePlan
+  bool is_held = false;       // as in PrunePlan
+  size_t withdrawn = 0;       // horizons of earlier prunes
+  size_t unsealed_marks = 0;  // as in Catalog
+  absl::Status failure;  // why `deleted` is empty, although the restore points are marked; some objects may be gone
 };
 
 // Blocks. kDataLoss: backup.json or a kept part of the catalog is damaged, and nothing is deleted. kInvalidArgument:

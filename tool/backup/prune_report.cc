@@ -30,6 +30,9 @@ nlohmann::json JsonTimeOrNull(Timestamp time) {
 
 std::vector<std::string> DescribePrune(const PruneResult& pruned, bool dry_run) {
   std::vector<std::string> lines;
+  if (pruned.unsealed_marks > 0)
+    lines.push_back(absl::StrCat("ignored ", Counted(pruned.unsealed_marks, "object", "objects"),
+                                 " in pruned/ that the key cannot read; check the store, and who may write to it"));
   if (pruned.withdrawn > 0)
     lines.push_back(absl::StrCat(dry_run ? "would take" : "took", " back what ", pruned.withdrawn,
                                  pruned.withdrawn == 1 ? " earlier prune" : " earlier prunes",
