@@ -101,6 +101,19 @@ void HidePasswordsOfAddresses(std::string& text) {
   }
 }
 
+// Hides a backup's key, 32 bytes in Base64 or hex, that was taken for an argument or for a line of --config.
+void HideStrayKey(std::string& text) {
+  constexpr size_t kBase64Digits = 43, kHexDigits = 64;
+  const auto is_base64 = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '+' || c == '/'; };
+  for (const std::string before : {"unknown argument '", "unknown property '"}) {
+    if (!absl::StrContains(text, before)) continue;
+    const size_t begin = text.find(before) + before.size();
+    const std::string word = text.substr(begin, text.find('\'', begin) - begin);
+    if ((word.size() == kBase64Digits || word.size() == kHexDigits) && std::ranges::all_of(word, is_base64))
+      text.replace(begin, word.size(), kHiddenValue);
+  }
+}
+
 }  // namespace
 
 bool LooksLikeSecret(absl::string_view value) {
@@ -151,6 +164,7 @@ std::string WithoutHiddenValues(absl::string_view message, Hiding hiding) {
       absl::StrReplaceAll({{value, shown}}, &text);
     HideQuotedParts(text, value, shown);
   }
+  HideStrayKey(text);
   HideNamedPasswords(text);
   HidePasswordsOfAddresses(text);
   return text;

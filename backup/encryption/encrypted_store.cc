@@ -51,8 +51,8 @@ class SealedBuffers {
 
 class EncryptedStore final : public ObjectStore {
  public:
-  EncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key, LostKeysSink on_lost)
-      : sealed_(std::move(sealed)), keys_(*sealed_, std::move(user_key), std::move(on_lost)) {}
+  EncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key, KeyEvents events)
+      : sealed_(std::move(sealed)), keys_(*sealed_, std::move(user_key), std::move(events)) {}
 
   KeyRing& keys() { return keys_; }
 
@@ -149,8 +149,8 @@ class EncryptedStore final : public ObjectStore {
 }  // namespace
 
 std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key,
-                                                LostKeysSink on_lost) {
-  return std::make_unique<EncryptedStore>(std::move(sealed), std::move(user_key), std::move(on_lost));
+                                                KeyEvents events) {
+  return std::make_unique<EncryptedStore>(std::move(sealed), std::move(user_key), std::move(events));
 }
 
 KeyRing* KeyRingOf(ObjectStore& store) {

@@ -13,7 +13,7 @@ namespace slipstream {
 // Sends no request. The first call that needs the master key opens the backup, with the errors of KeyRing, and creating
 // backup.json makes that key. Calls encrypt and decrypt on their own thread. Read fails with kDataLoss too.
 std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key,
-                                                LostKeysSink on_lost = nullptr);
+                                                KeyEvents events = {});
 
 // Returns the keys of a store that MakeEncryptedStore has made; nullptr for any other store.
 KeyRing* KeyRingOf(ObjectStore& store);

@@ -1,6 +1,7 @@
 #include "backup/encryption/key_ring.h"
 
-#include <absl/strings/escaping.h>
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -39,10 +40,20 @@ absl::StatusOr<std::vector<std::string>> ListWitnesses(ObjectStore& store) {
 absl::StatusOr<bool> UnsealsAny(ObjectStore& store, const Secret& master, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const absl::StatusOr<std::string> sealed = store.Read(name);
-    if (!sealed.ok() && !absl::IsNotFound(sealed.status())) return sealed.status();
+    if (!sealed.ok() && !absl::IsNotFound(sealed.status()) && !absl::IsDataLoss(sealed.status()))
+      return sealed.status();
     if (sealed.ok() && UnsealText(master, name, *sealed).ok()) return true;
   }
   return false;
+}
+
+// Editors and password managers add characters that nobody sees.
+const char* HintAtWrongKey(absl::string_view key) {
+  if (absl::StartsWith(key, "\xEF\xBB\xBF"))
+    return ". The file begins with a byte order mark, which counts as part of the key";
+  if (absl::StripAsciiWhitespace(key) != key)
+    return ". The file has a blank before or after the key, which counts as part of it";
+  return "";
 }
 
 }  // namespace
@@ -105,6 +116,7 @@ absl::Status KeyRing::Open(const absl::StatusOr<BackupFile>& file) {
 absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& check,
                                   const std::vector<std::string>& witnesses) {
   bool opens_other = false;
+  std::string removed_id;
   for (const StoredKey& key : keys.whole) {
     if (!check.empty() && key.key_check != check) continue;
     SLIP_ASSIGN_OR_RETURN(std::optional<Secret> master, UnwrapMasterKey(key, user_key_));
@@ -114,12 +126,20 @@ absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& che
       opens_other = true;
       continue;
     }
+    SLIP_ASSIGN_OR_RETURN(const bool is_removed, UnsealsAny(store_, *master, {NameOfKeyRemoval(key.id)}));
+    if (is_removed) {
+      removed_id = key.id;
+      continue;  // the user may have added the same key again
+    }
     for (const StoredKey& each : keys.whole)
       if (each.key_check == key.key_check) seen_[each.id] = each.text;
     opened_with_damage_ = !keys.damaged.empty();
     BecomeOpen(*std::move(master), key);
     return absl::OkStatus();
   }
+  if (!removed_id.empty())
+    return absl::UnauthenticatedError(absl::StrCat("the key of --key-file was removed, as ", store_.location(), "/",
+                                                   NameOfKeyRemoval(removed_id), " says; use a current key"));
   if (!keys.damaged.empty())
     return absl::DataLossError(absl::StrCat(store_.location(), "/", kKeysFolder, keys.damaged.front(),
                                             " is damaged, and --key-file opens no other key; restore that object, or "
@@ -127,14 +147,15 @@ absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& che
   if (opens_other)
     return absl::DataLossError(
         absl::StrCat(store_.location(), " is damaged: its ", kKeysFolder, " are those of another backup"));
-  return absl::UnauthenticatedError(
-      absl::StrCat("wrong key: --key-file opens none of the keys of ", store_.location()));
+  return absl::UnauthenticatedError(absl::StrCat("wrong key: --key-file opens none of the keys of ", store_.location(),
+                                                 HintAtWrongKey(user_key_.Reveal())));
 }
 
 void KeyRing::BecomeOpen(Secret master, const StoredKey& own) {
   master_ = std::move(master);
   key_check_ = own.key_check;
   own_id_ = own.id;
+  own_text_ = own.text;
   seen_[own.id] = own.text;
   is_open_ = true;
 }
@@ -160,12 +181,25 @@ absl::Status KeyRing::CreateClusterId(const std::string& cluster_id) {
 absl::StatusOr<StoredKeys> KeyRing::ReadOwnKeys() {
   SLIP_RETURN_IF_ERROR(MasterKey().status());
   SLIP_ASSIGN_OR_RETURN(StoredKeys keys, ReadStoredKeys(store_));
-  std::erase_if(keys.whole, [this](const StoredKey& key) { return key.key_check != key_check_; });
+  for (StoredKey& key : std::exchange(keys.whole, {})) {
+    if (key.key_check != key_check_) continue;
+    SLIP_ASSIGN_OR_RETURN(const bool is_removed, IsRemoved(key.id));
+    (is_removed ? keys.removed : keys.whole).push_back(std::move(key));
+  }
   return keys;
 }
 
 absl::StatusOr<bool> KeyRing::IsRemoved(const std::string& id) {
   return UnsealsAny(store_, master_, {NameOfKeyRemoval(id)});
+}
+
+absl::Status KeyRing::NoteRemoval(const std::string& id) {
+  SLIP_ASSIGN_OR_RETURN(const bool is_noted, IsRemoved(id));
+  if (is_noted) return absl::OkStatus();
+  const std::string removal = NameOfKeyRemoval(id);
+  SLIP_ASSIGN_OR_RETURN(const std::string sealed, SealText(master_, removal, ""));
+  SLIP_RETURN_IF_ERROR(store_.Delete(removal));  // a damaged note. This also fails for a user who may not delete
+  return CreateCatalogObject(store_, removal, sealed);
 }
 
 absl::Status KeyRing::WatchKeys() {
@@ -196,8 +230,13 @@ absl::Status KeyRing::StoreLostKeys() {
     SLIP_ASSIGN_OR_RETURN(const bool is_removed, IsRemoved(id));
     (is_removed || keys.repaired.contains(id) ? forgotten : lost).push_back(id);
   }
+
+  const auto is_own = [this](const auto& seen) { return absl::StartsWith(seen.second, own_text_); };
+  const bool had_own = std::ranges::any_of(seen_, is_own);
   for (const std::string& id : forgotten) seen_.erase(id);
-  if (!lost.empty() && on_lost_) on_lost_(lost, seen_at_);
+  if (had_own && std::ranges::none_of(seen_, is_own) && events_.on_own_removed) events_.on_own_removed(own_id_);
+
+  if (!lost.empty() && events_.on_lost) events_.on_lost(lost, seen_at_);
   for (const std::string& id : lost) SLIP_RETURN_IF_ERROR(StoreAgain(id));
   if (lost.empty()) stored_ids_ = keys.ids;
   seen_at_ = now;
@@ -224,6 +263,7 @@ absl::StatusOr<std::vector<ListedKey>> KeyRing::List() {
   std::vector<ListedKey> listed;
   for (const std::string& id : keys.damaged) listed.push_back({.id = id});
   for (const StoredKey& key : keys.whole) listed.push_back({key.id, key.time, key.id == own_id_});
+  for (const StoredKey& key : keys.removed) listed.push_back({.id = key.id, .time = key.time, .is_removed = true});
   std::ranges::stable_sort(listed, {}, &ListedKey::time);
   return listed;
 }
@@ -242,30 +282,27 @@ absl::StatusOr<std::string> KeyRing::Add(const Secret& new_key) {
 absl::Status KeyRing::Remove(const std::string& id) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<ListedKey> keys, List());
   if (std::ranges::count(keys, id, &ListedKey::id) == 0)
-    return absl::InvalidArgumentError(absl::StrCat(store_.location(), " has no key '", absl::CHexEscape(id),
-                                                   "'; `slipstream backup key list` shows the ids"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(store_.location(), " has no key with this --id; `slipstream backup key list` shows the ids"));
   if (id == own_id_)
-    return absl::InvalidArgumentError(absl::StrCat(id, keys.size() == 1
+    return absl::InvalidArgumentError(absl::StrCat(id, std::ranges::count(keys, false, &ListedKey::is_removed) == 1
                                                            ? " is the last key; add another one first"
                                                            : " is the key of --key-file; use one that stays"));
-  const std::string removal = NameOfKeyRemoval(id);
-  SLIP_ASSIGN_OR_RETURN(const std::string sealed, SealText(master_, removal, ""));
-  SLIP_ASSIGN_OR_RETURN(const bool is_noted, IsRemoved(id));
-  if (!is_noted) {
-    SLIP_RETURN_IF_ERROR(store_.Delete(removal));  // a damaged note. This also fails for a user who may not delete
-    SLIP_RETURN_IF_ERROR(CreateCatalogObject(store_, removal, sealed));
-  }
+  SLIP_RETURN_IF_ERROR(NoteRemoval(id));
   // Of two users who remove each other's key, at least one finds the other's note.
   SLIP_ASSIGN_OR_RETURN(const bool is_own_removed, IsRemoved(own_id_));
   if (is_own_removed) {
-    SLIP_RETURN_IF_ERROR(store_.Delete(removal));
+    SLIP_RETURN_IF_ERROR(store_.Delete(NameOfKeyRemoval(id)));
     return absl::AbortedError(
         absl::StrCat("somebody has begun to remove ", own_id_, ", the key of --key-file; use one that stays"));
   }
-  // Without its copy, a damaged original would count as damage again.
+  // Without its copy, a damaged original would count as damage again. A saved keys/ has that original intact.
   SLIP_ASSIGN_OR_RETURN(const StoredKeys stored, ReadOwnKeys());
-  for (const auto& [original, copy] : stored.repaired)
-    if (copy == id) SLIP_RETURN_IF_ERROR(store_.Delete(kKeysFolder + original));
+  for (const auto& [original, copy] : stored.repaired) {
+    if (copy != id) continue;
+    SLIP_RETURN_IF_ERROR(NoteRemoval(original));
+    SLIP_RETURN_IF_ERROR(store_.Delete(kKeysFolder + original));
+  }
   return store_.Delete(kKeysFolder + id);
 }
 

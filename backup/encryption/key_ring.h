@@ -18,22 +18,28 @@ namespace slipstream {
 
 struct ListedKey {
   std::string id;
-  Timestamp time;       // -1: it is damaged
-  bool is_own = false;  // the user's key opens it
+  Timestamp time;           // -1: it is damaged
+  bool is_own = false;      // the user's key opens it
+  bool is_removed = false;  // its object is still there, or is back
 };
 
-// Called on any thread, before lost keys are stored again. Keys that were added or removed after `seen_at` are unknown.
-using LostKeysSink = std::function<void(const std::vector<std::string>& ids, Timestamp seen_at)>;
+// What a running writer finds. Called on any thread.
+struct KeyEvents {
+  // Called before lost keys are stored again. Keys that were added or removed after `seen_at` are unknown.
+  std::function<void(const std::vector<std::string>& ids, Timestamp seen_at)> on_lost;
+  // The user's key cannot open the backup again.
+  std::function<void(const std::string& id)> on_own_removed;
+};
 
 // Thread-safe. All calls block, and the first one opens the backup. Errors are those of the store, or:
-//   kUnauthenticated  the user's key is wrong, or the backup is not encrypted
+//   kUnauthenticated  the user's key is wrong or removed, or the backup is not encrypted
 //   kDataLoss         the stored key that the user needs may be damaged or lost
 //   kNotFound         the place has no backup
 class KeyRing {
  public:
   // `store` has the objects as they are stored, and outlives this.
-  KeyRing(ObjectStore& store, Secret user_key, LostKeysSink on_lost = nullptr)
-      : store_(store), user_key_(std::move(user_key)), on_lost_(std::move(on_lost)) {}
+  KeyRing(ObjectStore& store, Secret user_key, KeyEvents events = {})
+      : store_(store), user_key_(std::move(user_key)), events_(std::move(events)) {}
 
   absl::StatusOr<Secret> MasterKey();
   // Returns the kDataLoss of an earlier call, if that could not open the backup. Sends no request.
@@ -69,10 +75,11 @@ class KeyRing {
 
   absl::StatusOr<StoredKeys> ReadOwnKeys();  // those with the master key, and the damaged ones
   absl::StatusOr<bool> IsRemoved(const std::string& id);
+  absl::Status NoteRemoval(const std::string& id);
 
   ObjectStore& store_;
   const Secret user_key_;
-  const LostKeysSink on_lost_;
+  const KeyEvents events_;
 
   std::atomic<bool> is_open_ = false;  // the next four do not change from then on
   Secret master_;
@@ -81,6 +88,7 @@ class KeyRing {
 
   std::mutex mutex_;
   absl::Status damage_;
+  std::string own_text_;                                // of the user's key; a copy of that key begins with it
   std::map<std::string, std::string> seen_;             // the text of each key, by its id
   Timestamp seen_at_;                                   // the store had these keys then
   std::optional<std::vector<std::string>> stored_ids_;  // as StoreLostKeys has left them; nullopt: unknown

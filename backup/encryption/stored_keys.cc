@@ -67,9 +67,9 @@ absl::StatusOr<StoredKeys> ReadStoredKeysOnce(ObjectStore& store) {
   for (const std::string& id : ids) {
     const absl::StatusOr<std::string> text = store.Read(kKeysFolder + id);
     if (absl::IsNotFound(text.status())) continue;  // it was removed meanwhile
-    if (!text.ok()) return text.status();
+    if (!text.ok() && !absl::IsDataLoss(text.status())) return text.status();
     keys.ids.push_back(id);
-    if (std::optional<StoredKey> key = ParseStoredKey(id, *text))
+    if (std::optional<StoredKey> key = ParseStoredKey(id, text.value_or("")))
       keys.whole.push_back(*std::move(key));
     else
       keys.damaged.push_back(id);

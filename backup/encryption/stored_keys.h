@@ -29,7 +29,8 @@ struct StoredKeys {
   std::vector<std::string> damaged;  // their ids
   // The other damaged ones, each with the id of its whole copy. A copy is the text with one more line break.
   std::map<std::string, std::string> repaired;
-  std::vector<std::string> ids;  // of all three kinds, sorted
+  std::vector<StoredKey> removed;  // whole, but beside a note of removal. Only KeyRing can tell, and moves them here
+  std::vector<std::string> ids;    // of all four kinds, sorted
 };
 // Reads the keys a second time if it finds damage.
 absl::StatusOr<StoredKeys> ReadStoredKeys(ObjectStore& store);

@@ -10,8 +10,10 @@
 #include "settings/copy_threads.h"
 #include "settings/follow_settings.h"
 #include "settings/paths.h"
+#include "settings/printable.h"
 #include "settings/security_properties.h"
 #include "settings/units.h"
+#include "tool/backup/key_file.h"
 #include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
 #include "tool/setting_flags.h"
@@ -228,6 +230,7 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   settings.location = ExpandHome(settings.location);
   settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
   settings.key_file = ExpandHome(settings.key_file);
+  if (MayBeKeyItself(settings.key_file)) HideInMessages(settings.key_file, "(hidden)");
   // As in --key-file "$UNSET", which must not begin a backup in clear text.
   if (settings.key_file.empty() && !table.PlaceOf("key.file").empty())
     return table.Blame("key.file", absl::InvalidArgumentError("the name of the key file is empty"));
@@ -253,6 +256,11 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags)
   PropertyTable table = BackupProperties(settings, written);
   SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
   std::vector<SettingInUse> list = table.SettingsInUse();
+  if (MayBeKeyItself(ExpandHome(settings.key_file))) {
+    HideInMessages(settings.key_file, "(hidden)");
+    for (SettingInUse& setting : list)
+      if (setting.value == settings.key_file) setting.value = "(hidden)";
+  }
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));
   SLIP_RETURN_IF_ERROR(ParseWritten(table, written, settings.backup));
   return list;

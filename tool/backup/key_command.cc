@@ -10,6 +10,7 @@
 #include "jobs/exit_code.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
+#include "tool/backup/key_file.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/flag_checks.h"
@@ -32,7 +33,10 @@ void PrintListedKey(const ListedKey& key, bool is_json) {
                    {"id", key.id},
                    {"added", is_damaged ? nlohmann::json() : nlohmann::json(JsonTime(key.time))},
                    {"in_use", key.is_own},
-                   {"damaged", is_damaged}});
+                   {"damaged", is_damaged},
+                   {"removed", key.is_removed}});
+  else if (key.is_removed)
+    PrintTo(stdout, "{}: removed, but its object is still there; remove it again\n", key.id);
   else
     PrintTo(stdout, "{}: {}{}\n", key.id, is_damaged ? "damaged" : "added " + FormatPointInTime(key.time),
             key.is_own ? "; the key of --key-file" : "");
@@ -55,8 +59,13 @@ absl::Status DoKeyAction(const BackupKeyFlags& flags, const Secret& new_key, Key
   }
   if (is_json)
     PrintJsonLine({{"type", adds ? "key_added" : "key_removed"}, {"id", id}});
+  else if (adds)
+    PrintTo(stdout, "{}: added\nSave {}/keys/ again: an earlier copy does not open with the new key.\n", id, location);
   else
-    PrintTo(stdout, "{}: {}\n", id, adds ? "added" : "removed; if it has leaked, begin a new backup");
+    PrintTo(stdout,
+            "{}: removed; if it has leaked, begin a new backup\n"
+            "Each service or job that still has this key fails at its next start.\n",
+            id);
   return absl::OkStatus();
 }
 
@@ -78,10 +87,10 @@ absl::Status RunBackupKey(const BackupKeyFlags& flags) {
   if (settings.run.dry_run && flags.action != "list")
     return UsageError("dry.run=true is only for `backup`; remove that setting");
   if (settings.key_file.empty()) return UsageError("--key-file is required, with a key that the backup has");
-  SLIP_ASSIGN_OR_RETURN(const Secret key, ReadKeyFile(settings.key_file));
+  SLIP_ASSIGN_OR_RETURN(const Secret key, ReadKeyFile("--key-file", settings.key_file));
   Secret new_key;
   if (!flags.new_key_file.empty()) {
-    SLIP_ASSIGN_OR_RETURN(new_key, ReadKeyFile(flags.new_key_file));
+    SLIP_ASSIGN_OR_RETURN(new_key, ReadKeyFile("--new-key-file", flags.new_key_file));
   }
   settings.key_file.clear();  // KeyRing needs the objects as they are stored
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));

@@ -15,12 +15,12 @@
 #include "backup/encryption/encrypted_store.h"
 #include "backup/object_names.h"
 #include "jobs/exit_code.h"
-#include "log/io/file_io.h"
 #include "log/status.h"
 #include "settings/paths.h"
 #include "settings/time/point_in_time.h"
 #include "settings/units.h"
 #include "tool/backup/backup_settings.h"
+#include "tool/backup/key_file.h"
 #include "tool/backup/location_checks.h"
 #include "tool/common_flags.h"
 #include "tool/flag_checks.h"
@@ -34,7 +34,6 @@ namespace {
 
 // A running backup tries for ever: see Uploader.
 constexpr std::chrono::seconds kPatienceWithStore{60};
-constexpr size_t kBackupKeyBytesMin = 16, kBackupKeyBytesMax = 64 << 10;
 
 std::string DescribeAge(std::chrono::milliseconds age) {
   if (age < std::chrono::minutes(2)) return absl::StrCat(age / std::chrono::seconds(1), " s");
@@ -79,29 +78,22 @@ absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes) {
   return UsageError("dry.run=true is only for `backup`; add --dry-run, or remove that setting");
 }
 
-absl::StatusOr<Secret> ReadKeyFile(const std::string& path) {
-  const WipeFreedMemory wipe;
-  absl::StatusOr<std::string> text = ReadUserFile(path, kBackupKeyBytesMax);
-  if (!text.ok()) return UsageError(absl::StrCat("cannot read the key file: ", text.status().message()));
-  Secret key(absl::string_view(*text).substr(0, text->find_last_not_of("\r\n") + 1));
-  Wipe(*text);
-  if (key.Reveal().size() >= kBackupKeyBytesMin) return key;
-  return UsageError(absl::StrCat("the key in ", path, " has fewer than ", kBackupKeyBytesMin,
-                                 " bytes; `openssl rand -base64 32` makes a good one"));
-}
-
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreWith(const BackupSettings& settings, StoreOptions options) {
   options.s3 = settings.s3;
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store,
                         WithExitCode(OpenObjectStore(settings.location, std::move(options)), ExitCode::kUsage));
   if (settings.key_file.empty()) return store;
-  SLIP_ASSIGN_OR_RETURN(Secret key, ReadKeyFile(settings.key_file));
+  SLIP_ASSIGN_OR_RETURN(Secret key, ReadKeyFileOnce(settings.key_file));
   const auto on_lost = [location = store->location()](const std::vector<std::string>& ids, Timestamp seen_at) {
     PrintTrouble(
         absl::StrCat(location, " has lost or changed keys, so the backup stores them again: ", absl::StrJoin(ids, ", "),
                      ". Repeat each `backup key add` and `backup key remove` since ", FormatPointInTime(seen_at)));
   };
-  return MakeEncryptedStore(std::move(store), std::move(key), on_lost);
+  const auto on_own_removed = [location = store->location()](const std::string& id) {
+    PrintTrouble(absl::StrCat("key ", id, " was removed from ", location,
+                              ". This run continues, but its next start fails unless --key-file has another key"));
+  };
+  return MakeEncryptedStore(std::move(store), std::move(key), {on_lost, on_own_removed});
 }
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,

@@ -10,7 +10,6 @@
 #include "backup/restore_plan.h"
 #include "jobs/exit_code.h"
 #include "jobs/opened_backup.h"
-#include "session/security/secret.h"
 #include "tool/backup/backup_settings.h"
 
 namespace slipstream {
@@ -21,8 +20,6 @@ absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, cons
 // dry run.
 absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes);
 
-// Returns the content without the line breaks at its end.
-absl::StatusOr<Secret> ReadKeyFile(const std::string& path);
 // Opens the store, which decrypts if the settings have a key. Sends no request.
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreWith(const BackupSettings& settings, StoreOptions options);
 // Opens a store that prints a line when it begins to fail, and one when it works again. `stop` outlives it.
