@@ -380,15 +380,9 @@ void AddSettingsCommands(CLI::App& app, CommandLine& chosen) {
                           {"doctor", "list topics and groups, check the system and a cluster, or plan a migration",
                            kDoctorExamples, AddDoctorFlags, RunDoctor, kAlways});
 
-  app.add_subcommand("settings", "list every setting with its default and accepted values, as Markdown")
-      ->footer("Example:\n  slipstream settings | grep retention\n")
-      ->callback([&chosen] {
-        chosen.run = [] {
-          PrintTo(stdout, "{}", SettingsPage());
-          return absl::OkStatus();
-        };
-        chosen.result_is_printed = true;
-      });
+  AddCommand<SettingsFlags>(app, chosen,
+                            {"settings", "find or list settings, with their defaults and accepted values",
+                             "Example:\n  slipstream settings retention\n", AddSettingsFlags, RunSettings, kAlways});
 }
 
 // Runs the chosen subcommand. Prints its error, if it was not printed already.

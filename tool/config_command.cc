@@ -113,7 +113,7 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
        "--generate", "--generate-batch-bytes", "--generate-epochs", "--cut"});
   add("produce", AddProduceFlags, flags.produce, {"--topic", "--sync"});
   add("consume", AddConsumeFlags, flags.consume,
-      {"--topic", "--partition", "--offset", "--max-messages", "--timeout-ms"});
+      {"--topic", "--partition", "--offset", "--until", "--max-messages", "--timeout-ms"});
   add("join", AddJoinFlags, flags.join, {"--mode", "--http"});
   add("mirror", AddMirrorFlags, flags.mirror, {"--mode", "--failback", "--source", "--target"});
   add("backup", AddBackupFlags, flags.backup, {});

@@ -39,7 +39,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kMainFlags[] = {
     {"doctor", "--bootstrap-server --log-dir --target --exclude --group --property --topic --config --format --list"},
     {"produce", "--bootstrap-server --topic --from-log-dir --property --producer-property --config --dry-run --format"},
     {"consume",
-     "--bootstrap-server --topic --from-beginning --partition --offset --max-messages --timeout-ms --property "
+     "--bootstrap-server --topic --from-beginning --partition --offset --until --max-messages --timeout-ms --property "
      "--consumer-property --config --format --at"},
     {"lead", "--log-dir --listen --advertise --generate --property --config --controller --join --http --auto-create"},
 };

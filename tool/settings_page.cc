@@ -1,13 +1,18 @@
 #include "tool/settings_page.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <map>
+#include <utility>
 #include <vector>
 
+#include "jobs/exit_code.h"
 #include "settings/follow_settings.h"
 #include "settings/mirror/mirror_properties.h"
 #include "tool/backup/backup_settings.h"
@@ -15,6 +20,7 @@
 #include "tool/broker/lead_command.h"
 #include "tool/console/consume.h"
 #include "tool/console/produce.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {
@@ -125,6 +131,43 @@ std::string FollowSections(std::vector<Section>& earlier) {
   return text;
 }
 
+// Lets KEY_FILE and key-file find key.file.
+std::string AsSearched(absl::string_view text) {
+  return absl::StrReplaceAll(absl::AsciiStrToLower(text), {{"_", "."}, {"-", "."}});
+}
+
+std::string ExplainFoundSetting(const SettingDescription& setting) {
+  std::string text = absl::StrCat("    ", setting.help, "\n");
+  if (!setting.by_default.empty()) absl::StrAppend(&text, "    default: ", setting.by_default, "\n");
+  if (!setting.accepted.empty()) absl::StrAppend(&text, "    accepted: ", setting.accepted, "\n");
+  if (!setting.aliases.empty()) absl::StrAppend(&text, "    also called: ", absl::StrJoin(setting.aliases, ", "), "\n");
+  return text;
+}
+
+// Returns the settings with `word` in a name or in their meaning, as plain text.
+std::string SettingsWithWord(const std::string& word) {
+  const std::vector<Section> sections = {
+      {"follow", DescribeFollowSettings()}, {"mirror", DescribeMirrorMakerSettings()},
+      {"backup", DescribeBackupSettings()}, {"join", DescribeJoinSettings()},
+      {"lead", DescribeLeadSettings()},     {"produce", DescribeProducerSettings()},
+      {"produce", DescribeLineSettings()},  {"consume", DescribeConsumerSettings()},
+      {"consume", DescribeRecordSettings()}};
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>> commands;  // by name and explanation
+  for (const Section& section : sections)
+    for (const SettingDescription& setting : section.settings) {
+      const std::string words = absl::StrCat(setting.name, " ", absl::StrJoin(setting.aliases, " "), " ", setting.help);
+      if (!absl::StrContains(AsSearched(words), AsSearched(word))) continue;
+      // The other clients take these too, but their lists leave them out.
+      const bool is_shared = section.subject == "follow" && IsOfTlsOrSasl(setting.name);
+      commands[{setting.name, ExplainFoundSetting(setting)}].push_back(is_shared ? "all clients" : section.subject);
+    }
+
+  std::string text;
+  for (const auto& [setting, names] : commands)
+    absl::StrAppend(&text, setting.first, " (", absl::StrJoin(names, ", "), ")\n", setting.second);
+  return text;
+}
+
 }  // namespace
 
 std::string SettingsPage() {
@@ -145,6 +188,20 @@ std::string SettingsPage() {
       "\nFor `--property`, which says how lines are read:\n\n", Table(DescribeLineSettings()),
       "\n## Settings of `consume`\n\nFor `--consumer-property` and `--config`:\n\n", Table(DescribeConsumerSettings()),
       "\nFor `--property`, which says how records are printed:\n\n", Table(DescribeRecordSettings()));
+}
+
+void AddSettingsFlags(CLI::App& command, SettingsFlags& flags) {
+  command.add_option("WORD", flags.word,
+                     "a part of a setting's name or meaning; without it, all are listed as Markdown");
+}
+
+absl::Status RunSettings(const SettingsFlags& flags) {
+  const std::string text = flags.word.empty() ? SettingsPage() : SettingsWithWord(flags.word);
+  if (text.empty())
+    return UsageError(
+        absl::StrCat("no setting has '", flags.word, "' in its name or meaning; `slipstream settings` lists all"));
+  PrintTo(stdout, "{}", text);
+  return absl::OkStatus();
 }
 
 }  // namespace slipstream

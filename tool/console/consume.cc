@@ -52,6 +52,8 @@ class ConsumeRun {
     asio::co_spawn(io_, Watch(), RethrowException{});
     absl::Status result = RunMain(io_, reader_->Run());
     result.Update(failure_);
+    if (signals_.stopped() && !flags_.until.empty())
+      result.Update(absl::CancelledError("interrupted before all records were printed"));
     if (result.ok()) PrintTo(stderr, "Processed a total of {} messages\n", count_);  // as kafka-console-consumer does
     return result;
   }
@@ -128,6 +130,8 @@ absl::Status RunConsume(const ConsumeFlags& flags) {
     SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
   }
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
+  if (settings.reader.until_caught_up && settings.reader.start == kLatestTimestamp && flags.offset.empty())
+    PrintTrouble("reading begins at the topic's end, where --until stops; add --from-beginning or --offset");
   std::signal(SIGPIPE, SIG_IGN);  // a write says when nobody reads our output any more
   if (!flags.reads_backup()) return ConsumeRun(flags, std::move(settings), nullptr).Run();
   BackupFlags store = flags.backup;

@@ -18,7 +18,7 @@
 namespace slipstream {
 
 struct ConsumeFlags {
-  std::string bootstrap_server, topic, config, offset, isolation_level, on_gap;
+  std::string bootstrap_server, topic, config, offset, isolation_level, on_gap, until;
   std::vector<std::string> formatter_properties, consumer_properties;
   std::optional<int32_t> partition;
   int64_t max_messages = -1, timeout_ms = -1;  // -1: no limit
@@ -46,6 +46,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ConsumeFlags& flags
 absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings);
 
 // OK: as many records were printed as wanted, no more came in time, nobody reads them any more, or a signal came.
+// With --until a signal is an error, since the output may lack records.
 absl::Status RunConsume(const ConsumeFlags& flags);
 
 }  // namespace slipstream

@@ -167,6 +167,8 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
   AddTextFlag(command, "--offset", flags.offset,
               "begin here in --partition: a number, earliest or latest; or in all partitions at a time, such as "
               "'yesterday 14:00'");
+  command.add_option("--until", flags.until, "caught-up: end after the records that the topic had at the start")
+      ->transform(OneOf({"caught-up"}));
   command.add_option("--max-messages", flags.max_messages, "end after this number of records; -1: no limit")
       ->default_str("-1");
   command.add_option("--timeout-ms", flags.timeout_ms, "end when no record has come for this time; -1: no limit")
@@ -226,6 +228,7 @@ absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings) 
   settings.reader.topic = flags.topic;
   settings.reader.partition = flags.partition;
   settings.reader.stops_at_gap = flags.on_gap == "stop";
+  settings.reader.until_caught_up = !flags.until.empty();
   PropertyTable formatter = FormatterProperties(settings.lines);
   SLIP_RETURN_IF_ERROR(ApplyLineFlags(flags.formatter_properties, formatter, kConsumerFlag, SaysHowRecordsAreRead));
   settings.lines.json_topic = flags.backup.format == "json" ? flags.topic : "";

@@ -63,7 +63,7 @@ void ConsumedTopic::Close() { End(absl::OkStatus()); }
 absl::Status ConsumedTopic::HoldUp() const {
   for (const auto& [number, partition] : partitions_) {
     const Cursor& cursor = partition.cursor;
-    if (partition.end && cursor.offset() >= *partition.end) continue;
+    if (partition.is_caught_up || (partition.end && cursor.offset() >= *partition.end)) continue;
     if (!partition.failure.ok()) return partition.failure;
     if (partition.seek_to >= Timestamp{0})  // this search may wait for tiered storage
       return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not found the time"));
@@ -117,6 +117,7 @@ asio::awaitable<absl::Status> ConsumedTopic::OnRefresh(const SourceUpdate& updat
   co_await LookUpOffsets(kLatestTimestamp);
   if (partitions_.empty()) OnMetadataNeeded();
   for (auto& [number, partition] : partitions_) {
+    if (partition.is_caught_up) continue;
     if (partition.seek_to || !consumer_.Assign(partition.cursor)) OnMetadataNeeded();
     const TopicPartition& name = partition.cursor.partition();
     if (partition.transaction.TakeIfLong())
@@ -180,6 +181,7 @@ void ConsumedTopic::Seek(Partition& partition, Offset offset) {
                                "; going on at ", offset.value));
   cursor.Seek(topic_id_, offset, LeaderEpoch{-1});
   partition.seek_to = std::nullopt;
+  partition.goal = std::nullopt;
 }
 
 void ConsumedTopic::OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& /*memory*/) {
@@ -197,6 +199,15 @@ void ConsumedTopic::OnRecords(Cursor& cursor, const PartitionData& data, const R
   partition.end = ReadableEnd(data, config_.read_committed);
   partition.failure = absl::OkStatus();
   if (config_.read_committed) partition.transaction.Note(data, next);
+  if (config_.until_caught_up) StopIfCaughtUp(partition);
+}
+
+void ConsumedTopic::StopIfCaughtUp(Partition& partition) {
+  if (!partition.goal) partition.goal = partition.end;
+  if (partition.cursor.offset() < *partition.goal) return;
+  partition.is_caught_up = true;
+  partition.cursor.Withdraw();
+  if (std::ranges::all_of(partitions_, [](const auto& entry) { return entry.second.is_caught_up; })) Close();
 }
 
 void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
@@ -219,6 +230,7 @@ void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
       sink_.trouble(absl::StrCat(cursor.partition().ToString(),
                                  ": the leader has lost records in an unclean election; ", "resuming at offset ",
                                  common_end.value));
+      partition.goal = std::nullopt;
       return cursor.Seek(topic_id_, common_end, LeaderEpoch{-1});
     }
     case ReadEvent::Kind::kUnverified: return;  // there is no copy to compare

@@ -28,6 +28,7 @@ struct ConsumeReaderConfig {
   Timestamp start = kLatestTimestamp;  // or kEarliestTimestamp, or a time
   bool read_committed = false;
   bool stops_at_gap = false;  // else it resumes after records that are gone
+  bool until_caught_up = false;
   int32_t fetch_bytes_min = 1;
   int32_t fetch_bytes_max = 50 << 20;
   int32_t partition_bytes_max = 1 << 20;
@@ -50,8 +51,8 @@ class ConsumedRecords {
 
   virtual ~ConsumedRecords() = default;
 
-  // Runs until Close, or until `visit` returns false. An error says why no record can be read: there is no such topic
-  // or partition, the client has no right to it, or a batch is damaged.
+  // Runs until Close, the end that is wanted, or until `visit` returns false. An error says why no record can be read:
+  // there is no such topic or partition, the client has no right to it, or a batch is damaged.
   virtual asio::awaitable<absl::Status> Run() = 0;
   virtual void Close() = 0;
   // Returns why records that exist, or may exist, are not read yet. OK: no partition is known to be held up.
@@ -78,8 +79,10 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, pr
     Cursor cursor;
     std::optional<Timestamp> seek_to;  // an end of the log or a time, which has to be looked up first
     OpenTransaction transaction;
-    std::optional<Offset> end;  // as far as the last response allowed reading
-    absl::Status failure;       // since that response
+    std::optional<Offset> end;   // as far as the last response allowed reading
+    absl::Status failure;        // since that response
+    std::optional<Offset> goal;  // for --until: the first `end` since its last seek
+    bool is_caught_up = false;
   };
 
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
@@ -88,6 +91,7 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, pr
   asio::awaitable<void> LookUpOffsets(Timestamp which);
   void Seek(Partition& partition, Offset offset);
   void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
+  void StopIfCaughtUp(Partition& partition);
   void OnEvent(Cursor& cursor, const ReadEvent& event) override;
   void OnMetadataNeeded() override { source_.RefreshSoon(); }
   void OnHeldBack(const std::string& line) override { sink_.trouble(line); }
