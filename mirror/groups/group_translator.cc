@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/debug_log.h"
 #include "log/status.h"
 #include "mirror/groups/commit_rules.h"
 #include "session/admin/admin.h"
@@ -185,6 +186,8 @@ asio::awaitable<absl::Status> GroupTranslator::Search(const std::string& group, 
     if (partition == nullptr) co_return absl::OkStatus();
     if (partition->offsets.generation() != generation)
       co_return absl::UnavailableError("its copy has continued at another offset");
+    SLIP_DEBUG("decision", "group ", group, ", ", offset.name.ToString(), ": offset ", source.value, " becomes ",
+               place.target.value, ", because the records show that it lies between that and ", place.highest.value);
   }
   found_[group][offset.name] = {place, generation};
   translated.commits.push_back(CommitAt(*partition, *offset.committed, source, place.target, place.highest));

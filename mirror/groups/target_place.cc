@@ -8,6 +8,7 @@
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
+#include "mirror/groups/unread_records.h"
 #include "mirror/position/position_finder.h"
 
 namespace slipstream {
@@ -185,6 +186,9 @@ asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& 
     SLIP_CO_ASSIGN_OR_RETURN(
         const std::optional<Offset> next,
         co_await FindNextRecord(search.source, search.at_source, offset, search.target, search.at_target, *noted));
+    if (!next && noted->before) {
+      SLIP_CO_ASSIGN_OR_RETURN(place, co_await PlaceByUnreadRecords(search, offset, *noted, place));
+    }
     place = std::max(place, next.value_or(place));
   }
   co_return TargetPlace{std::clamp(place, noted->lowest, noted->highest)};
