@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "link/records/linked_log.h"
 #include "log/status.h"
 #include "mirror/position/lost_commits.h"
+#include "session/admin/ask_at_once.h"
 
 namespace slipstream {
 namespace {
@@ -110,6 +113,32 @@ asio::awaitable<absl::Status> CheckCopy(PartitionReader& source, TopicPartition 
     }
   }
   co_return absl::OkStatus();
+}
+
+asio::awaitable<std::map<std::string, absl::Status>> CheckCopies(asio::io_context& io, CheckedCluster source,
+                                                                 CheckedCluster target, const ClusterImage& image,
+                                                                 const MirroredTopics& topics) {
+  std::map<std::string, absl::Status> results;
+  std::vector<std::pair<TopicPartition, TopicPartition>> partitions;
+  for (const auto& [from, to] : topics) {
+    absl::Status& result = results[to];
+    // A copy has no more partitions than the source. Others would be taken over with records that nobody compared.
+    const size_t there = source.metadata.topics.at(from).partitions.size();
+    const size_t here = image.FindTopic(to) == nullptr ? 0 : image.FindTopic(to)->partitions.size();
+    if (here > there) {
+      result = absl::FailedPreconditionError(absl::StrCat("it has ", here, " partitions, and the source ", there));
+      continue;
+    }
+    for (const auto& [number, leader] : source.metadata.topics.at(from).partitions)
+      if (target.metadata.LeaderOf({to, number})) partitions.push_back({{from, number}, {to, number}});
+  }
+
+  const auto check = [&](size_t i) {
+    return CheckCopy(source.reader, partitions[i].first, target.reader, partitions[i].second);
+  };
+  const std::vector<absl::Status> checks = co_await AskEachIndex(io, partitions.size(), kReadersAtOnce, check);
+  for (size_t i = 0; i < partitions.size(); ++i) results[partitions[i].second.topic].Update(checks[i]);
+  co_return results;
 }
 
 }  // namespace slipstream

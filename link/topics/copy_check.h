@@ -3,9 +3,14 @@
 
 #include <absl/status/status.h>
 
+#include <map>
+#include <string>
+
 #include "fetcher/client/partition_reader.h"
+#include "kraft/cluster_image.h"
 #include "log/asio.h"
 #include "log/topic_partition.h"
+#include "mirror/topic_renaming.h"
 
 namespace slipstream {
 
@@ -14,5 +19,16 @@ namespace slipstream {
 // is still open. Other errors are those of PartitionReader.
 asio::awaitable<absl::Status> CheckCopy(PartitionReader& source, TopicPartition from, PartitionReader& target,
                                         TopicPartition to);
+
+struct CheckedCluster {
+  const ClusterMetadata& metadata;
+  PartitionReader& reader;
+};
+
+// Does the same for whole topics. Has a result for each, by the target's names. `image` is the target's. All references
+// outlive the call. REQUIRES: the source has the topics.
+asio::awaitable<std::map<std::string, absl::Status>> CheckCopies(asio::io_context& io, CheckedCluster source,
+                                                                 CheckedCluster target, const ClusterImage& image,
+                                                                 const MirroredTopics& topics);
 
 }  // namespace slipstream

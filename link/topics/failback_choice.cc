@@ -11,8 +11,6 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kQuietBeforeTakeOver{3};
-
 CopyObstacle LeftAlone(const std::string& topic, absl::string_view why) {
   return {MirrorState::kLeftOut,
           absl::FailedPreconditionError(absl::StrCat("--failback leaves topic ", topic, " alone, because ", why))};

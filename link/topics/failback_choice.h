@@ -18,6 +18,8 @@
 
 namespace slipstream {
 
+inline constexpr std::chrono::seconds kQuietBeforeTakeOver{3};
+
 // Why the link has no copy of a topic, or lacks some of its partitions.
 struct CopyObstacle {
   MirrorState state;  // of these partitions

@@ -1,9 +1,13 @@
 #include "link/topics/link_forecast.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "link/topics/copy_check.h"
 #include "link/topics/empty_topics.h"
+#include "log/async_event.h"
 #include "log/status.h"
 #include "session/cluster_client.h"
 
@@ -17,9 +21,32 @@ bool IsResumedCopy(const ClusterTopic& topic, const LinkedTopics& linked, Broker
   return linked.WasTakenOver(topic.name) || std::ranges::any_of(topic.partitions, is_on_link);
 }
 
+asio::awaitable<CopyObstacles> ForecastFailback(TaskGroup& tasks, FailbackChoice& choice, CheckedCluster source,
+                                                CheckedCluster target, const ClusterImage& image,
+                                                MirroredTopics topics) {
+  CopyObstacles obstacles = co_await choice.FindObstacles(topics);
+  const auto is_undecided = [](const auto& each) { return each.second.state == MirrorState::kFindingPosition; };
+  if (std::ranges::any_of(obstacles, is_undecided)) {  // only a second look shows whether somebody writes
+    InterruptibleSleep pause(tasks);
+    co_await pause.For(kQuietBeforeTakeOver);
+    obstacles = co_await choice.FindObstacles(topics);
+  }
+
+  std::erase_if(topics, [&obstacles](const auto& topic) { return obstacles.contains(topic.second); });
+  const auto results = co_await CheckCopies(tasks.io(), source, target, image, topics);
+  for (const auto& [topic, checked] : results) {
+    if (IsRetriable(checked))
+      obstacles[topic] = {MirrorState::kFindingPosition, Annotate(checked, "not taken over yet")};
+    else if (!checked.ok())
+      obstacles[topic] = {MirrorState::kDiverged,
+                          Annotate(checked, absl::StrCat("topic ", topic, " stays as it is, because it is no copy"))};
+  }
+  co_return obstacles;
+}
+
 }  // namespace
 
-asio::awaitable<absl::StatusOr<CopyObstacles>> ForecastLinkObstacles(asio::io_context& io, const MirrorConfig& config,
+asio::awaitable<absl::StatusOr<CopyObstacles>> ForecastLinkObstacles(asio::io_context& io, const LinkConfig& config,
                                                                      const KraftMemberConfig& member,
                                                                      const LinkedTopics& linked,
                                                                      const ClusterImage& image,
@@ -45,7 +72,15 @@ asio::awaitable<absl::StatusOr<CopyObstacles>> ForecastLinkObstacles(asio::io_co
   Admin admin(tasks, member.replicas.client, target.metadata(), "target");
   PartitionReader reader(tasks, member.replicas.client, target.metadata(), "target");
   EmptyTopics empty(tasks, config, image, source.metadata(), admin, reader, /*is_dry_run=*/true);
-  CopyObstacles obstacles = co_await empty.FindObstacles(std::move(taken));
+  PartitionReader source_reader(tasks, config.source.client, source.metadata(), "source");
+  FailbackChoice choice(tasks, config, source.metadata(), target.metadata(), reader);
+  const CheckedCluster from{source.metadata(), source_reader}, to{target.metadata(), reader};
+
+  CopyObstacles obstacles;
+  if (config.failback)
+    obstacles = co_await ForecastFailback(tasks, choice, from, to, image, std::move(taken));
+  else
+    obstacles = co_await empty.FindObstacles(std::move(taken));
   tasks.Cancel();
   co_await tasks.WaitForAll();
   co_return obstacles;

@@ -1,4 +1,4 @@
-// The --dry-run of a link without --failback: runs the link's checks of the target's topics, and changes nothing.
+// The --dry-run of a link: runs the link's checks of the target's topics, and changes nothing.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -8,15 +8,15 @@
 
 #include "kraft/cluster_image.h"
 #include "kraft/member_config.h"
+#include "link/link_config.h"
 #include "link/linked_topics.h"
 #include "link/topics/failback_choice.h"
-#include "mirror/mirror_config.h"
 
 namespace slipstream {
 
 // Returns why the link would not copy some of the source's `topics`. `member` is the link's broker, `linked` its file,
 // and `image` the target's metadata.
-asio::awaitable<absl::StatusOr<CopyObstacles>> ForecastLinkObstacles(asio::io_context& io, const MirrorConfig& config,
+asio::awaitable<absl::StatusOr<CopyObstacles>> ForecastLinkObstacles(asio::io_context& io, const LinkConfig& config,
                                                                      const KraftMemberConfig& member,
                                                                      const LinkedTopics& linked,
                                                                      const ClusterImage& image,

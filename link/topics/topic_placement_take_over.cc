@@ -9,7 +9,6 @@
 #include "link/topics/topic_placement.h"
 #include "log/status.h"
 #include "mirror/advice.h"
-#include "session/admin/ask_at_once.h"
 #include "session/admin/broker_connections.h"
 
 namespace slipstream {
@@ -50,27 +49,11 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyReturning(MirroredTopics top
 }
 
 asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics) {
-  std::map<std::string, absl::Status> results;  // by the target's names
-  std::vector<std::pair<TopicPartition, TopicPartition>> partitions;
-  for (const auto& [from, to] : topics) {
-    // A copy has no more partitions than the source. Others would be taken over with records that nobody compared.
-    if (const size_t there = source_.topics.at(from).partitions.size(),
-        here = image_.FindTopic(to) == nullptr ? 0 : image_.FindTopic(to)->partitions.size();
-        here > there) {
-      results[to] = absl::FailedPreconditionError(absl::StrCat("it has ", here, " partitions, and the source ", there));
-      continue;
-    }
-    for (const auto& [number, leader] : source_.topics.at(from).partitions)
-      if (target_.metadata().LeaderOf({to, number})) partitions.push_back({{from, number}, {to, number}});
-  }
-  const auto check = [&](size_t i) {
-    return CheckCopy(source_partitions_, partitions[i].first, target_partitions_, partitions[i].second);
-  };
-  const std::vector<absl::Status> checks = co_await AskEachIndex(tasks_.io(), partitions.size(), kReadersAtOnce, check);
-  for (size_t i = 0; i < partitions.size(); ++i) results[partitions[i].second.topic].Update(checks[i]);
+  const CheckedCluster source{source_, source_partitions_}, target{target_.metadata(), target_partitions_};
+  const std::map<std::string, absl::Status> results = co_await CheckCopies(tasks_.io(), source, target, image_, topics);
   MirroredTopics copies;
   for (const auto& [from, to] : topics) {
-    const absl::Status& checked = results[to];
+    const absl::Status& checked = results.at(to);
     if (checked.ok()) {
       copies.emplace(from, to);
     } else if (IsRetriable(checked)) {
