@@ -16,6 +16,11 @@ namespace {
 
 constexpr size_t kTranslatedAtOnce = 32;  // each may hold a response of 4 MiB
 
+const char* HowToOmitSource(const MirrorConfig& config) {
+  const bool is_from_file = !config.mirror_maker.source.empty();
+  return is_from_file ? "add --without-source" : "leave out --source";
+}
+
 }  // namespace
 
 OffsetTranslator::OffsetTranslator(asio::io_context& io, const MirrorConfig& config, const MirrorNotices& notice)
@@ -31,7 +36,7 @@ asio::awaitable<absl::Status> OffsetTranslator::Open() {
   const absl::Status target = co_await target_.Bootstrap();
   if (!target.ok() || !has_source()) co_return Annotate(target, "target");
   const absl::Status source = co_await source_.Bootstrap();
-  co_return Annotate(source, "source (leave out --source if it is lost)");
+  co_return Annotate(source, absl::StrCat("source (", HowToOmitSource(config_), " if it is lost)"));
 }
 
 void OffsetTranslator::Close() {
@@ -127,11 +132,12 @@ absl::StatusOr<const MirrorCheckpoint*> OffsetTranslator::CheckpointOf(const Top
         "the target has no checkpoint of a mirror for it. Check that the clusters are not swapped; "
         "a link keeps the offsets, so they need no translation");
   if (has_source() && !source_.metadata().LeaderOf(name))
-    return absl::NotFoundError("the source does not have it; leave out --source if the topic was deleted");
+    return absl::NotFoundError(
+        absl::StrCat("the source does not have it; ", HowToOmitSource(config_), " if the topic was deleted"));
   if (has_source() &&
       AreDifferentTopics(found->second.source_topic_id, source_.metadata().topics.at(name.topic).topic_id))
-    return absl::FailedPreconditionError(
-        "the source has created the topic again; leave out --source for offsets of the old one");
+    return absl::FailedPreconditionError(absl::StrCat("the source has created the topic again; ",
+                                                      HowToOmitSource(config_), " for offsets of the old one"));
   return &found->second;
 }
 

@@ -36,7 +36,7 @@ constexpr FileKind kFileKinds[] = {
     {R"(\n(export )?[A-Z]+_[A-Z_]+=.*)", "a file of environment variables"},
     {R"(.*\nconnector\.class\b.*)", "the file of a Kafka Connect connector"},
     {R"(.*\n[\w-]+->[\w-]+\.enabled\b.*)", "a file of MirrorMaker 2",
-     "only `mirror --config` and `doctor --config` read it", WantedFile::kSettings},
+     "pass it as --config to mirror, doctor, verify or status", WantedFile::kSettings},
     {R"(.*\n(process\.roles|node\.id|broker\.id)\b.*)", "the file of a Kafka broker",
      "a link takes it as --target-config, with --mode link", WantedFile::kMirrorMaker},
     {R"((?!.*(\nclusters\b|\.bootstrap\.servers)).*\n(bootstrap\.servers|security\.protocol)\b.*)",

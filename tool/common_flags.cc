@@ -46,7 +46,7 @@ constexpr CommonFlagRule kCommonFlagRules[] = {
     {"-X", "follow,mirror,mirror translate,backup,restore,verify,doctor,lead,join", "--property"},
     {"-X", "produce", "--producer-property"},
     {"-X", "consume", "--consumer-property"},
-    {kLoginFlags, "mirror translate", "", "--source-config or --target-config"},
+    {"--config", "mirror promote", "--target-config"},
     {kLoginFlags, "restore", "", "--target-config for the cluster, and --config for the backup"},
     {kLoginFlags, "follow,backup,backup list,backup prune,backup key,produce,consume,lead,join", "", "--config"},
 

@@ -1,7 +1,6 @@
 #include "jobs/verify/compare_sides.h"
 
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -59,13 +58,6 @@ absl::Status VerifyRecords(const VerifyRequest& request, VerifyReport& report) {
   return Conclude(compared, report);
 }
 
-// --complete asks whether B has all of A. A cluster may have other topics beside the restored ones.
-void LeaveOutOwnTopicsOfB(const BatchSource& a, PartitionChoice& choice) {
-  std::set<std::string> of_a;
-  for (const TopicPartition& partition : a.partitions()) of_a.insert(partition.topic);
-  std::erase_if(choice.one_sided, [&](const Difference& each) { return !of_a.contains(each.partition.topic); });
-}
-
 absl::Status VerifyBatches(const VerifyRequest& request, VerifyReport& report) {
   const auto& [options, side_a, side_b, filter, names, warn, check_age] = request;
   const bool has_backup = side_a.is_backup() || side_b.is_backup();
@@ -77,9 +69,8 @@ absl::Status VerifyBatches(const VerifyRequest& request, VerifyReport& report) {
 
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names, warn));
   if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
-  SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter, warn));
+  SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter, options.complete, warn));
   const bool is_restore = side_a.is_backup() && side_b.is_cluster();
-  if (is_restore && options.complete) LeaveOutOwnTopicsOfB(*a, choice);
 
   absl::Status are_sound;  // the backups are recent, and their other restore points are whole
   for (const BackupSource* const backup : backups) {

@@ -191,7 +191,8 @@ void SidePatterns::WarnOfMisses(const std::set<std::string>& topics, const Warni
 }
 
 absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
-                                                 const SidePatterns& patterns, const WarningSink& warn) {
+                                                 const SidePatterns& patterns, bool is_for_gate,
+                                                 const WarningSink& warn) {
   SidePatterns filter = patterns;
   if (!b.is_cluster())
     for (const TopicPartition& partition : b.partitions()) filter.AddCopied(partition.topic);
@@ -203,7 +204,10 @@ absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const Bat
   PartitionChoice choice;
   std::ranges::set_intersection(in_a, in_b, std::back_inserter(choice.common));
   choice.one_sided = FindLacking(in_a, in_b, /*side_is_a=*/true);
-  std::ranges::move(FindLacking(in_b, in_a, /*side_is_a=*/false), std::back_inserter(choice.one_sided));
+  for (Difference& only_in_b : FindLacking(in_b, in_a, /*side_is_a=*/false)) {
+    const bool is_own_topic = is_for_gate && b.is_cluster() && only_in_b.topic_partitions > 0;
+    if (!is_own_topic) choice.one_sided.push_back(std::move(only_in_b));
+  }
   if (!filter.names_internal()) LeaveOutInternal(choice);
   return choice;
 }

@@ -71,8 +71,10 @@ struct PartitionChoice {
 };
 
 // Chooses among the partitions of both sides. An error says that neither side has a wanted topic.
+// `is_for_gate`: the question is whether B has all of A, so a cluster as B may have topics of its own.
 absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
-                                                 const SidePatterns& patterns, const WarningSink& warn);
+                                                 const SidePatterns& patterns, bool is_for_gate,
+                                                 const WarningSink& warn);
 
 // Returns the names that rules give to the wanted topics of the first side; none if there are no rules. Errors and
 // warnings are those of RenameAll. REQUIRES: the partitions are sorted.

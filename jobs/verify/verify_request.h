@@ -13,6 +13,7 @@
 #include "jobs/verify/partition_choice.h"
 #include "jobs/warning_sink.h"
 #include "log/thread_load.h"
+#include "mirror/mirror_config.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
 
@@ -37,7 +38,8 @@ struct VerifyOptions {
   bool complete = false;           // prove that applications can move to B
   bool acls = false;               // the proof includes them
   std::vector<std::string> groups, excused, exclude;
-  std::string at;  // the restore point of a backup; "": its newest
+  std::string at;                      // the restore point of a backup; "": its newest
+  const MirrorConfig* flow = nullptr;  // from the file of the mirror that has made B; nullptr: there is none
 };
 
 // All references outlive the call that gets this.

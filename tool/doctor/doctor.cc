@@ -17,7 +17,9 @@
 #include "settings/mirror/mirror_properties.h"
 #include "settings/paths.h"
 #include "settings/printable.h"
+#include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
+#include "tool/doctor/backup_checks.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/cluster_listing.h"
 #include "tool/doctor/disk_checks.h"
@@ -27,6 +29,7 @@
 #include "tool/mirror/mirror_settings.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
+#include "tool/service_file.h"
 #include "tool/setting_flags.h"
 #include "tool/wipe_freed_memory.h"
 
@@ -157,6 +160,41 @@ absl::Status CheckMirrors(const MirrorFlags& flags, const std::string& format) {
   return report.Finish();
 }
 
+// Lists the source of each flow, with the topics that it selects.
+absl::Status ListSourcesOfFlows(const MirrorFlags& flags, bool json) {
+  SLIP_RETURN_IF_ERROR(RefuseFlagsOfMirror(flags, /*is_listing=*/true));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<MirrorFlow> flows, ReadChosenFlows(flags.config, flags.source, ""));
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns groups, ParseGroupsToList(flags.given));
+
+  absl::Status listed;
+  for (const MirrorFlow& flow : flows) {
+    if (flows.size() > 1) PrintFlowHeading(flow.name, json);
+    const TopicChoice choice{.patterns = flow.config.topics, .exclude = flow.config.exclude};
+    listed.Update(ListCluster(WayTo(flow.config.source), choice, groups, json));
+  }
+  return listed;
+}
+
+absl::Status RunDoctorForBackup(const FollowOptions& options, const DoctorFlags& flags) {
+  if (options.given.contains("--log-dir"))
+    return UsageError(absl::StrCat("--log-dir is for follow, and ", options.config, " is the file of a backup"));
+  const BackupFlags of_backup{
+      .use = BackupUse::kWrite, .config = options.config, .properties = options.properties, .given = options.given};
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(of_backup));
+
+  if (flags.list) {
+    const BackupConfig& backup = settings.backup;
+    if (backup.bootstrap.empty()) return UsageError("--list needs --bootstrap-server");
+    SLIP_ASSIGN_OR_RETURN(const TopicPatterns groups, ParseGroupsToList(flags.mirror.given));
+    return ListCluster(WayTo({backup.bootstrap, backup.client}), {.patterns = backup.topics, .exclude = backup.exclude},
+                       groups, flags.format == "json");
+  }
+
+  DoctorReport report(flags.format);
+  CheckBackupService(settings, [&report](const Finding& finding) { report.Add(finding); });
+  return report.Finish();
+}
+
 }  // namespace
 
 void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
@@ -177,7 +215,7 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
   CLI::Option* const config = AddTextFlag(
       command, "--config", options.config,
       "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
-      "plans each flow");
+      "plans each flow; with that of a backup it also opens the store");
   AddFormatFlag(command, flags.format);
   command
       .add_flag("-L,--list", flags.list, "list the cluster's topics with their sizes, and its groups with their lag")
@@ -211,12 +249,13 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   if (options.config.empty()) options.config = mirror.source_config;
   mirror.config = ExpandHome(options.config);
   if (IsMirrorFile(mirror.config)) {
-    if (flags.list)
-      return UsageError("--list is for one cluster: name it with --bootstrap-server, not in a mirror's file");
+    if (flags.list && !mirror.source.empty()) options.given.erase("--bootstrap-server");  // it chooses flows
     SLIP_RETURN_IF_ERROR(RefuseFlagsOfFollow(options, mirror.config));
-    return CheckMirrors(mirror, flags.format);
+    return flags.list ? ListSourcesOfFlows(mirror, flags.format == "json") : CheckMirrors(mirror, flags.format);
   }
   SLIP_RETURN_IF_ERROR(RefuseFlagsOfMirror(mirror, flags.list));
+  if (IsBackupFile(options.config)) return RunDoctorForBackup(options, flags);
+
   FollowSettings settings;
   absl::Status read = RefuseSecretFlags(options.properties);
   if (const WipeFreedMemory wipe; read.ok()) read = ReadSomeSettings(options, settings);

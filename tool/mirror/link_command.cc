@@ -171,7 +171,6 @@ absl::Status PrintLinkPlan(const LinkConfig& config, const JoinSettings& setting
   std::vector<std::string> topics;
   SLIP_RETURN_IF_ERROR(
       PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target", json, &topics));
-  if (config.failback) return absl::OkStatus();
   asio::io_context io;
   LostLink target(io, settings.member, [](const std::string&) {});
   if (const absl::Status asked = RunMain(io, WarnOfRefusedCopies(io, target, config, settings, topics)); !asked.ok())
@@ -268,6 +267,9 @@ absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConf
 }
 
 absl::Status RunPromote(const PromoteFlags& flags) {
+  if (IsMirrorFile(flags.target_config))
+    return UsageError(absl::StrCat(flags.target_config, " is a file of MirrorMaker 2, and only a link needs promote. ",
+                                   "To end a mirror, pass the file to `verify --complete --config`, and then stop it"));
   SLIP_ASSIGN_OR_RETURN(const std::string command, WithExitCode(PrintPromoteCommand(flags), ExitCode::kUsage));
   SLIP_ASSIGN_OR_RETURN(const JoinSettings settings, ReadTargetConfig(flags.target_config));
   absl::Status called;

@@ -21,6 +21,7 @@
 #include "tool/output/amounts.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
+#include "tool/service_file.h"
 #include "tool/status/progress_printer.h"
 #include "tool/time_limit.h"
 #include "tool/wipe_freed_memory.h"
@@ -47,7 +48,17 @@ absl::StatusOr<std::vector<SavedOffsets>> ReadOffsetsOfStdin(const std::string& 
   return saved;
 }
 
+absl::StatusOr<MirrorConfig> ReadTranslatedFlow(const TranslateFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(std::vector<MirrorFlow> flows, ReadChosenFlows(flags.config, flags.source, flags.target));
+  SLIP_RETURN_IF_ERROR(RefuseSeveralFlows(flows, flags.config));
+  if (flags.without_source) flows.front().config.source.bootstrap.clear();
+  return std::move(flows.front().config);
+}
+
 absl::StatusOr<MirrorConfig> ReadTranslatedClusters(const TranslateFlags& flags) {
+  if (!flags.config.empty()) return ReadTranslatedFlow(flags);
+  if (flags.target.empty()) return UsageError("--target is required, or --config with the mirror's file");
+
   const WipeFreedMemory wipe;
   MirrorConfig config;
   const ClientOptions source{ClusterRole::kSource, flags.source_config, flags.properties};
@@ -113,7 +124,7 @@ asio::awaitable<absl::Status> OpenAndTranslate(OffsetTranslator& translator, std
 void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
   CLI::Option* const source =
       AddTextFlag(command, "--source", flags.source, "HOST:PORT of the mirror's source; leave it out if that is lost");
-  AddTextFlag(command, "--target", flags.target, "HOST:PORT of the mirror's target")->required();
+  AddTextFlag(command, "--target", flags.target, "HOST:PORT of the mirror's target");
   AddPathFlag(command, "--source-config", flags.source_config, "file that says how to connect to the source")
       ->needs(source);
   AddPathFlag(command, "--target-config", flags.target_config, "file that says how to connect to the target");
@@ -121,6 +132,12 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
   AddTextFlag(command, "--topic", flags.topic, "the source's topic, for Flink's partition:0,offset:42");
   AddTextFlag(command, "--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names");
   AddRenameFlag(command, flags.renames);
+  CLI::Option* const config =
+      AddPathFlag(command, "--config", flags.config,
+                  "the file of the mirror; if it has several flows, --source NAME and --target NAME choose one");
+  for (const char* replaced : {"--source-config", "--target-config", "--property", "--topic-prefix", "--rename"})
+    config->excludes(command.get_option(replaced));
+  command.add_flag("--without-source", flags.without_source, "with --config: the source is lost")->needs(config);
   command.add_flag("--allow-repeats", flags.allows_repeats,
                    "where the exact offset is not known, print an earlier one instead of failing");
   command.add_option("--timeout", flags.timeout, "how long to wait for a mirror that has not copied an offset yet")

@@ -11,13 +11,14 @@
 namespace slipstream {
 
 struct TranslateFlags {
-  std::string source, target;  // HOST:PORT lists
+  std::string config;          // the file of the mirror
+  std::string source, target;  // HOST:PORT lists; with `config` they choose a flow
   std::string source_config, target_config;
   std::string topic;  // of Flink's text
   std::string topic_prefix;
   std::vector<std::string> renames, properties;
   std::string timeout = "30s";
-  bool allows_repeats = false;
+  bool allows_repeats = false, without_source = false;
 };
 
 void AddTranslateFlags(CLI::App& command, TranslateFlags& flags);

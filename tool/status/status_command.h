@@ -14,6 +14,7 @@ namespace slipstream {
 
 struct ControlFlags {
   std::string http;              // HOST:PORT
+  std::string config;            // the file of the running program; `http` wins
   std::string format = "human";  // or "json"
   bool all = false;
   std::vector<std::string> topics;

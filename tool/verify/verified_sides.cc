@@ -11,6 +11,7 @@
 #include "settings/client_settings.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/output/print.h"
+#include "tool/service_file.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -85,6 +86,24 @@ absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupF
 }
 
 }  // namespace
+
+absl::StatusOr<VerifyFlags> WithSidesOfBackupFile(VerifyFlags flags) {
+  const bool names_side = !flags.a.empty() || !flags.source.empty() || !flags.target.empty();
+  if (names_side || flags.configs.size() != 1 || !IsBackupFile(flags.configs.front())) return flags;
+
+  BackupFlags store = flags.store;
+  store.config = flags.configs.front();
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(store));
+  const BackupConfig& backup = settings.backup;
+  for (const Endpoint& broker : backup.bootstrap)
+    absl::StrAppend(&flags.source, flags.source.empty() ? "" : ",", broker.ToString());
+  flags.b = settings.location;
+
+  if (flags.topics.empty()) flags.topics = backup.topics.Texts();
+  if (flags.options.groups.empty() && flags.options.complete) flags.options.groups = backup.groups;
+  for (const std::string& pattern : backup.exclude.Texts()) flags.options.exclude.push_back(pattern);
+  return flags;
+}
 
 absl::StatusOr<std::array<VerifiedSide, 2>> ReadVerifiedSides(const VerifyFlags& flags, const TopicRenaming& names,
                                                               SidePatterns& filter) {

@@ -10,6 +10,10 @@
 
 namespace slipstream {
 
+// If the flags name a backup's file and no side, returns them with its cluster as A, its store as B, and its selection.
+// Otherwise returns them as they are.
+absl::StatusOr<VerifyFlags> WithSidesOfBackupFile(VerifyFlags flags);
+
 // Adds the patterns to `filter`, which `names` must outlive.
 absl::StatusOr<std::array<VerifiedSide, 2>> ReadVerifiedSides(const VerifyFlags& flags, const TopicRenaming& names,
                                                               SidePatterns& filter);

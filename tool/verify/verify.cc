@@ -1,5 +1,6 @@
 #include "tool/verify/verify.h"
 
+#include <list>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,9 +15,11 @@
 #include "tool/flag_checks.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
+#include "tool/service_file.h"
 #include "tool/stop_signals.h"
 #include "tool/verify/comparison_printer.h"
 #include "tool/verify/gate_report.h"
+#include "tool/verify/verified_flows.h"
 #include "tool/verify/verified_sides.h"
 
 namespace slipstream {
@@ -38,9 +41,7 @@ absl::StatusOr<GateFacts> GatherUntilSignal(const VerifyRequest& request) {
 }
 
 // The comparison comes after the audit, so that it covers all records that the audit has seen.
-absl::Status RunGate(const VerifyRequest& request, bool json) {
-  SLIP_ASSIGN_OR_RETURN(GateFacts gathered, GatherUntilSignal(request));
-
+absl::Status FinishGate(const VerifyRequest& request, GateFacts& gathered, bool json) {
   absl::Status compared = gathered.are_recent;
   if (request.options.records && gathered.facts.source_opened.ok() && gathered.facts.copy_opened.ok()) {
     ComparisonPrinter printer(json);
@@ -76,6 +77,53 @@ absl::Status CheckVerifyFlags(const VerifyFlags& flags, const VerifiedSide& a, c
   if (flags.options.records && !flags.options.complete && !has_backup && (!a.is_cluster() || !b.is_cluster()))
     return absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX");
   return absl::OkStatus();
+}
+
+absl::Status RunVerifyRequest(const VerifyRequest& request, bool json) {
+  if (request.options.complete) {
+    SLIP_ASSIGN_OR_RETURN(GateFacts gathered, GatherUntilSignal(request));
+    return FinishGate(request, gathered, json);
+  }
+
+  const absl::Status groups = request.options.groups.empty() ? absl::OkStatus() : VerifyGroups(request, json);
+  if (!groups.ok() && ExitCodeOf(groups) != ExitCode::kDivergence) return groups;
+
+  ComparisonPrinter printer(json);
+  VerifyReport report(printer);
+  const absl::Status compared = CompareUntilSignal(request, json, report);
+  return compared.ok() ? groups : compared;
+}
+
+// Prints a report for each flow that has something to copy.
+absl::Status RunGatesOfFlows(const std::list<VerifiedFlow>& flows, bool json) {
+  std::vector<GateFacts> gathered;
+  for (const VerifiedFlow& each : flows) {
+    SLIP_ASSIGN_OR_RETURN(GateFacts facts, GatherUntilSignal(each.Request()));
+    gathered.push_back(std::move(facts));
+  }
+
+  std::vector<std::string> failed;
+  auto next = gathered.begin();
+  for (const VerifiedFlow& each : flows) {
+    GateFacts& own = *next++;
+    PrintFlowHeading(each.flow.name, json);
+    if (IsIdleAmongFlows(own.facts, gathered)) {
+      if (!json) PrintTo(stdout, "nothing to copy\n");
+      continue;
+    }
+    const absl::Status finished = FinishGate(each.Request(), own, json);
+    if (ExitCodeOf(finished) == ExitCode::kUsage) return finished;
+    if (!finished.ok()) failed.push_back(each.flow.name);
+  }
+  if (failed.empty()) return absl::OkStatus();
+  return WithExitCode(absl::FailedPreconditionError("not complete: " + ListSomeNames(failed)), ExitCode::kDivergence);
+}
+
+absl::Status VerifyMirrorFile(const VerifyFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(const auto flows, WithExitCode(ReadVerifiedFlows(flags), ExitCode::kUsage));
+  SLIP_RETURN_IF_ERROR(WithExitCode(CheckVerifyFlags(flags, flows.front().a, flows.front().b), ExitCode::kUsage));
+  const bool json = flags.format == "json";
+  return flows.size() == 1 ? RunVerifyRequest(flows.front().Request(), json) : RunGatesOfFlows(flows, json);
 }
 
 // Scripts also write "--config ONE OTHER". The word after the flag's value is then a file, and the other two are sides.
@@ -144,7 +192,8 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
   AddRenameFlag(command, flags.renames);
   CLI::Option* const config =
       AddListFlag(command, "--config", flags.configs,
-                  "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
+                  "the file of a mirror or a backup, in place of A and B; or one that says how to connect to the "
+                  "clusters, as for follow; if given twice, the second is for B")
           ->check(NotEmpty());
   AddPathFlag(command, "THIRD", flags.third, "")->group("");
   command.parse_complete_callback([&command, config, &flags] { TakeSecondConfig(command, *config, flags); });
@@ -158,7 +207,10 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
   AddFormatFlag(command, flags.format);
 }
 
-absl::Status RunVerify(const VerifyFlags& flags) {
+absl::Status RunVerify(const VerifyFlags& given) {
+  if (NamesMirrorFile(given)) return VerifyMirrorFile(given);
+
+  SLIP_ASSIGN_OR_RETURN(const VerifyFlags flags, WithSidesOfBackupFile(given));
   SLIP_ASSIGN_OR_RETURN(const TopicRenaming names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   SidePatterns filter;
   SLIP_ASSIGN_OR_RETURN(const auto sides, WithExitCode(ReadVerifiedSides(flags, names, filter), ExitCode::kUsage));
@@ -170,15 +222,7 @@ absl::Status RunVerify(const VerifyFlags& flags) {
   };
   const VerifyRequest request{flags.options, sides.front(), sides.back(), filter, names, PrintTrouble, check_age};
   SLIP_RETURN_IF_ERROR(WithExitCode(CheckVerifyFlags(flags, request.a, request.b), ExitCode::kUsage));
-  if (flags.options.complete) return RunGate(request, json);
-
-  const absl::Status groups = flags.options.groups.empty() ? absl::OkStatus() : VerifyGroups(request, json);
-  if (!groups.ok() && ExitCodeOf(groups) != ExitCode::kDivergence) return groups;
-
-  ComparisonPrinter printer(json);
-  VerifyReport report(printer);
-  const absl::Status compared = CompareUntilSignal(request, json, report);
-  return compared.ok() ? groups : compared;
+  return RunVerifyRequest(request, json);
 }
 
 }  // namespace slipstream

@@ -32,6 +32,6 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags);
 // and partitions that only one side has, and at the end what was compared. Returns an error with ExitCode::kDivergence
 // if there is any difference; otherwise an error that names the partitions that could not be compared, if there are
 // any. With `complete` it audits B as a copy of A instead, and compares only with `records`.
-absl::Status RunVerify(const VerifyFlags& flags);
+absl::Status RunVerify(const VerifyFlags& given);
 
 }  // namespace slipstream

@@ -95,6 +95,16 @@ bool LeavesGroupsOut(const VerifyRequest& request, const AuditFacts& facts) {
   return is_from_files && has_other_topics && request.options.groups.empty();
 }
 
+void ExcuseGroupsLeftOut(const MirrorConfig& flow, AuditFacts& facts) {
+  for (GroupFacts& group : facts.groups) {
+    if (!flow.commit_group_offsets)
+      group.excuse = "left out, since sync.group.offsets.enabled is false";
+    else if (flow.groups_exclude.Matches(group.name).value_or(false))
+      group.excuse =
+          flow.has_default_groups_exclude ? "left out by the default of groups.exclude" : "left out by groups.exclude";
+  }
+}
+
 // One call of GatherGateFacts.
 class GateGatherer final : public AuditedCopy {
  public:
@@ -124,11 +134,13 @@ class GateGatherer final : public AuditedCopy {
     else if (!AskRestored())
       co_await ExpectSameOffsets();
     co_await RunChecks(*this, promise());
+    if (takes_groups_of_file()) ExcuseGroupsLeftOut(*options_.flow, facts());
     co_await AddUnlistedTopics();
 
     facts().promise = promise();
     facts().group_lag_max = options_.lag_max;
-    facts().may_omit_groups = options_.complete && request_.a.is_cluster() && request_.b.is_cluster();
+    facts().may_omit_groups =
+        options_.complete && request_.a.is_cluster() && request_.b.is_cluster() && !takes_groups_of_file();
     facts().excused = options_.excused;
     for (const AuditedSide* const side : {a_.get(), b_.get()})
       if (side->backup() != nullptr && options_.complete && !options_.records)
@@ -143,6 +155,7 @@ class GateGatherer final : public AuditedCopy {
 
  private:
   AuditFacts& facts() { return result_.facts; }
+  bool takes_groups_of_file() const { return options_.flow != nullptr && options_.groups.empty(); }
   Promise promise() const { return options_.complete ? Promise::kComplete : Promise::kGroups; }
 
   std::unique_ptr<AuditedSide> MakeSide(const VerifiedSide& side, bool is_copy) {
@@ -155,7 +168,12 @@ class GateGatherer final : public AuditedCopy {
     const bool are_clusters = request_.a.is_cluster() && request_.b.is_cluster();
     if (options_.acls && !are_clusters && (!request_.a.is_backup() || !request_.b.is_cluster()))
       return absl::InvalidArgumentError("--acls needs a cluster or a backup as A, and a cluster as B");
-    std::vector<std::string> groups = options_.groups;
+
+    if (options_.flow != nullptr) config_ = *options_.flow;
+    std::vector<std::string> groups = options_.groups.empty() ? config_.groups.Texts() : options_.groups;
+    // The groups that the file leaves out are read too, so that the report can name them.
+    config_.groups_exclude = TopicPatterns();
+    config_.commit_group_offsets = true;
     if (groups.empty() && are_clusters) groups.emplace_back(".*");
     SLIP_ASSIGN_OR_RETURN(config_.groups, BlameFlag("--group", TopicPatterns::Parse(groups)));
     SLIP_ASSIGN_OR_RETURN(config_.topics, TopicPatterns::Parse({filter_.NarrowestPattern()}));
@@ -402,7 +420,8 @@ class GateGatherer final : public AuditedCopy {
       topic.was_copied = was_copied;
       topic.source = source.ok() ? absl::UnavailableError("its list of topics lacks this one") : source.status();
     }
-    for (const std::string& name : excluded_) AddTopic(name).excuse = "--exclude";
+    for (const std::string& name : excluded_)
+      AddTopic(name).excuse = IsExcludedByFile(name) ? "topics.exclude" : "--exclude";
   }
 
   // The job had the same patterns, so it has not copied what "pay*" or the typo in "a|typo" was meant to select.
@@ -435,6 +454,10 @@ class GateGatherer final : public AuditedCopy {
                                                           : absl::StrCat("as a regular expression it does not match ",
                                                                          ListSomeNames(term.shell_matches)));
     }
+  }
+
+  bool IsExcludedByFile(const std::string& topic) const {
+    return options_.flow != nullptr && options_.flow->exclude.Matches(topic).value_or(false);
   }
 
   TopicFacts& AddTopic(const std::string& name) {
