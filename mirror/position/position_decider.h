@@ -53,6 +53,7 @@ class PositionDecider {
 
   // From now on --start-at holds only for the topics that it names.
   void EndFirstStart() { is_first_start_ = false; }
+  bool is_first_start() const { return is_first_start_; }
   // From now on it keeps no records in files, and asks for no producer id. Checkpoints that are not read count as
   // absent.
   void ChangeNothing(bool source_has_notes);
