@@ -13,7 +13,7 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kObjectsNamedMax = 3;
+constexpr size_t kObjectsNamedMax = 3, kRestorePointsKeptMax = 6;
 
 // Notes that the ranges of a partition go on at `next`, after those so far have reached `reached`.
 void NoteHole(PlannedPartition& partition, Offset reached, Offset next) {
@@ -31,19 +31,81 @@ struct PartitionInPlanning {
   Offset reached;
 
   // Takes the partition's next range in the catalog. nullopt: the mark needs none of its batches.
-  std::optional<PlannedRange> Reach(const StoredRange& range, size_t object) {
+  std::optional<PlannedRange> Reach(BranchId branch, PlannedRange range) {
     const PartitionMark& mark = planned->mark;
-    const Offset from = std::max(range.from, mark.start);
-    const Offset end = std::min({range.to, mark.end, mark.lineage.EndOf(range.branch)});
-    if (from >= end) return std::nullopt;
-    NoteHole(*planned, std::exchange(reached, end), from);
-    return PlannedRange{name, object, range.position, range.size, range.crc, from, end};
+    range.partition = name;
+    range.from = std::max(range.from, mark.start);
+    range.end = std::min({range.end, mark.end, mark.lineage.EndOf(branch)});
+    if (range.from >= range.end) return std::nullopt;
+    NoteHole(*planned, std::exchange(reached, range.end), range.from);
+    return range;
   }
 };
 
+// Makes a plan of ranges that come in the catalog's order.
+class RestorePlanBuilder {
+ public:
+  absl::Status Begin(RestorePoint restore_point, const PartitionChooser& is_chosen) {
+    plan_.summary = restore_point.summary;
+    plan_.source.groups = std::move(restore_point.source.groups);
+    for (auto& [name, mark] : restore_point.marks) {
+      if (!IsInternalTopic(name.topic)) {
+        SLIP_ASSIGN_OR_RETURN(const bool is_wanted, is_chosen(name));
+        if (!is_wanted) continue;
+        plan_.source.topics.try_emplace(name.topic, restore_point.source.topics[name.topic]);
+      }
+      auto& [planned_name, planned] = *plan_.partitions.try_emplace(name).first;
+      chosen_[name] = {&planned_name, &planned, mark.start};
+      planned.mark = std::move(mark);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::flat_hash_map<TopicPartition, PartitionInPlanning>& chosen() { return chosen_; }
+
+  // Takes a result of the partition's Reach.
+  void Add(PartitionInPlanning& partition, const std::string& object, PlannedRange range) {
+    const bool is_new_object = plan_.objects.empty() || plan_.objects.back().name != object;
+    if (is_new_object) plan_.objects.push_back({object, 0});
+    plan_.objects.back().size = range.position + range.size;
+    range.object = plan_.objects.size() - 1;
+    partition.planned->ranges.Add(range);
+
+    if (is_new_object || !SharesDownload(first_, last_, range)) {
+      first_ = range;
+      plan_.requests += RequestsForDownload(range.size);
+    }
+    last_ = range;
+  }
+
+  RestorePlan Finish() {
+    for (const auto& [name, each] : chosen_) NoteHole(*each.planned, each.reached, each.planned->mark.end);
+    return std::move(plan_);
+  }
+
+ private:
+  RestorePlan plan_;
+  absl::flat_hash_map<TopicPartition, PartitionInPlanning> chosen_;
+  PlannedRange first_, last_;  // of the last download
+};
+
+// The ranges of a RangeIndex::Run that are not planned yet.
+struct RunInPlanning {
+  PartitionInPlanning* partition;
+  BranchId branch;
+  Offset end;  // of the wanted ones
+  RangeList::Cursor next;
+
+  bool has_more() const { return !next.at_end() && next.range().from < end; }
+};
+
+void SortIfNeeded(auto& values, const auto& key) {
+  if (!std::ranges::is_sorted(values, {}, key)) std::ranges::sort(values, {}, key);
+}
+
 }  // namespace
 
-absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog) {
+absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog, RangeIndex* index) {
   int64_t oldest = 0;  // the entry of the oldest restore point
   if (catalog.oldest_state() > 0) {
     SLIP_ASSIGN_OR_RETURN(const CatalogHead head, catalog.HeadAt(catalog.oldest_state()));
@@ -59,8 +121,11 @@ absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog) {
       history.restore_points = {*entry.restore_point};
     for (const BackupEvent& event : entry.events)
       if (event.entry >= oldest) history.events.push_back(event);
+    if (index != nullptr)
+      for (const DataObject& object : entry.objects) index->Add(object);
   };
-  SLIP_RETURN_IF_ERROR(catalog.ForEachPart(add, EntryDetail::kWithoutRanges));
+  SLIP_RETURN_IF_ERROR(
+      catalog.ForEachPart(add, index != nullptr ? EntryDetail::kAdditions : EntryDetail::kWithoutRanges));
   if (!catalog.horizons().empty())
     history.marked = RestorePointsBeforeThatOf(history.restore_points, catalog.horizons().back());
   return history;
@@ -81,6 +146,21 @@ absl::StatusOr<RestorePoint> ReadRestorePoint(const Catalog& catalog, const Rest
   return *std::move(head.restore_point);
 }
 
+absl::StatusOr<std::shared_ptr<const RestorePoint>> ShareRestorePoint(const Catalog& catalog,
+                                                                      const BackupHistory& history,
+                                                                      const RestorePointSummary& summary) {
+  auto& kept = history.last_read;
+  const auto found = std::ranges::find(kept, summary.entry, [](const auto& each) { return each->summary.entry; });
+  if (found != kept.end()) {
+    std::rotate(found, found + 1, kept.end());
+    return kept.back();
+  }
+
+  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point, ReadRestorePoint(catalog, summary));
+  if (kept.size() == kRestorePointsKeptMax) kept.erase(kept.begin());
+  return kept.emplace_back(std::make_shared<const RestorePoint>(std::move(restore_point)));
+}
+
 bool BelongsToMark(const StoredRange& range, const PartitionMark& mark) {
   return range.to > mark.start && range.from < mark.lineage.EndOf(range.branch);
 }
@@ -89,44 +169,61 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, RestorePoint res
                                         const PartitionChooser& is_chosen,
                                         const std::function<bool(const DataObject&)>& is_read,
                                         const PartVisitor& on_part) {
-  RestorePlan plan;
-  plan.summary = restore_point.summary;
-  plan.source.groups = std::move(restore_point.source.groups);
-  absl::flat_hash_map<TopicPartition, PartitionInPlanning> chosen;
-  for (auto& [name, mark] : restore_point.marks) {
-    if (!IsInternalTopic(name.topic)) {
-      SLIP_ASSIGN_OR_RETURN(const bool is_wanted, is_chosen(name));
-      if (!is_wanted) continue;
-      plan.source.topics.try_emplace(name.topic, restore_point.source.topics[name.topic]);
-    }
-    auto& [planned_name, planned] = *plan.partitions.try_emplace(name).first;
-    chosen[name] = {&planned_name, &planned, mark.start};
-    planned.mark = std::move(mark);
-  }
+  RestorePlanBuilder builder;
+  SLIP_RETURN_IF_ERROR(builder.Begin(std::move(restore_point), is_chosen));
   const auto add = [&](const DataObject& object) {
     const bool reads = !is_read || is_read(object);
-    std::optional<PlannedRange> before;
-    PlannedRange first;  // of its download
     for (const StoredRange& stored : object.ranges) {
-      const auto found = chosen.find(stored.partition);
-      if (found == chosen.end()) continue;
-      const std::optional<PlannedRange> range = found->second.Reach(stored, plan.objects.size());
-      if (!range || !reads) continue;
-      found->second.planned->ranges.Add(*range);
-      if (!before || !SharesDownload(first, *before, *range)) {
-        first = *range;
-        plan.requests += RequestsForDownload(range->size);
-      }
-      before = range;
+      const auto found = builder.chosen().find(stored.partition);
+      if (found == builder.chosen().end()) continue;
+      const std::optional<PlannedRange> range = found->second.Reach(
+          stored.branch, {nullptr, 0, stored.position, stored.size, stored.crc, stored.from, stored.to});
+      if (range && reads) builder.Add(found->second, object.name, *range);
     }
-    if (before) plan.objects.push_back({object.name, before->position + before->size});
   };
   SLIP_RETURN_IF_ERROR(catalog.ForEachPart([&](const CatalogEntry& entry, CatalogPart part) {
     std::ranges::for_each(entry.objects, add);
     if (on_part) on_part(entry, part);
   }));
-  for (const auto& [name, each] : chosen) NoteHole(*each.planned, each.reached, each.planned->mark.end);
-  return plan;
+  return builder.Finish();
+}
+
+absl::StatusOr<RestorePlan> PlanFromIndex(const RangeIndex& index, RestorePoint restore_point, size_t ranges_max) {
+  RestorePlanBuilder builder;
+  SLIP_RETURN_IF_ERROR(builder.Begin(std::move(restore_point), AnyPartition));
+  std::vector<RunInPlanning> runs;
+  for (auto& [name, partition] : builder.chosen()) {
+    const PartitionMark& mark = partition.planned->mark;
+    for (const RangeIndex::Run& run : index.RunsOf(name))
+      runs.push_back(
+          {&partition, run.branch, std::min(mark.end, mark.lineage.EndOf(run.branch)), run.ranges.From(mark.start)});
+  }
+
+  std::map<size_t, std::vector<RunInPlanning*>> by_object;  // that has the run's next range
+  for (RunInPlanning& run : runs)
+    if (run.has_more()) by_object[run.next.range().object].push_back(&run);
+  std::vector<std::pair<PlannedRange, const RunInPlanning*>> ranges;  // of one object
+  for (; !by_object.empty(); by_object.erase(by_object.begin())) {
+    const size_t object = by_object.begin()->first;
+    std::vector<RunInPlanning*>& of_object = by_object.begin()->second;
+    // Most objects have their partitions in the order of the one before.
+    SortIfNeeded(of_object, [](const RunInPlanning* run) { return run->next.range().position; });
+    ranges.clear();
+    for (RunInPlanning* const run : of_object) {
+      for (; run->has_more() && run->next.range().object == object; run->next.Advance())
+        ranges.emplace_back(run->next.range(), run);
+      if (run->has_more() && run->partition->planned->ranges.size() < ranges_max)
+        by_object[run->next.range().object].push_back(run);
+    }
+
+    SortIfNeeded(ranges, [](const auto& each) { return each.first.position; });
+    for (const auto& [stored, run] : ranges) {
+      if (run->partition->planned->ranges.size() == ranges_max) continue;
+      if (const std::optional<PlannedRange> range = run->partition->Reach(run->branch, stored))
+        builder.Add(*run->partition, index.ObjectOf(stored), *range);
+    }
+  }
+  return builder.Finish();
 }
 
 absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects, bool may_be_larger) {

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "backup/catalog.h"
+#include "backup/range_index.h"
 #include "backup/read/range_list.h"
 #include "backup/restore_point_order.h"
 
@@ -20,12 +22,17 @@ struct BackupHistory {
   std::vector<RestorePointSummary> restore_points;  // that can be restored, in the order of their entries
   size_t marked = 0;                                // a prune has marked the first of them for deletion
   std::vector<BackupEvent> events;                  // since the oldest of them
+  mutable std::vector<std::shared_ptr<const RestorePoint>> last_read = {};  // by ShareRestorePoint
 };
-// Blocks, as all functions here do.
-absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog);
+// Also fills `index`, if there is one. Blocks, as all functions here do.
+absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog, RangeIndex* index = nullptr);
 
 // REQUIRES: ReadHistory has returned `summary`.
 absl::StatusOr<RestorePoint> ReadRestorePoint(const Catalog& catalog, const RestorePointSummary& summary);
+// Keeps the last few results in `history`, since the topics of a request mostly need the same restore points.
+absl::StatusOr<std::shared_ptr<const RestorePoint>> ShareRestorePoint(const Catalog& catalog,
+                                                                      const BackupHistory& history,
+                                                                      const RestorePointSummary& summary);
 
 // Returns true if the range has batches of the partition as it was at the mark.
 bool BelongsToMark(const StoredRange& range, const PartitionMark& mark);
@@ -60,6 +67,9 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, RestorePoint res
                                         const std::function<bool(const DataObject&)>& is_read = nullptr,
                                         const PartVisitor& on_part = nullptr);
 inline absl::StatusOr<bool> AnyPartition(const TopicPartition&) { return true; }
+// Plans all marks without a request to the store. A partition's ranges after the first `ranges_max` count as lost.
+// REQUIRES: the index covers the topics.
+absl::StatusOr<RestorePlan> PlanFromIndex(const RangeIndex& index, RestorePoint restore_point, size_t ranges_max);
 
 // Checks by their names and sizes that the store has these objects. kDataLoss names the first few that differ.
 absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects, bool may_be_larger);

@@ -4,7 +4,6 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
-#include <iterator>
 #include <limits>
 #include <set>
 #include <utility>
@@ -17,7 +16,6 @@ namespace {
 
 // Restore points leave out a missing topic for up to 45 seconds before it counts as deleted.
 constexpr int64_t kUnlistedMsMax = 60'000;
-constexpr size_t kRestorePointsKeptMax = 4;
 
 // Returns "" for another event.
 std::string TopicOfDeletion(const BackupEvent& event) {
@@ -26,10 +24,11 @@ std::string TopicOfDeletion(const BackupEvent& event) {
                                                                                              : "";
 }
 
-// `read` keeps the restore points that were read, by their entries: topics are often deleted together.
-absl::StatusOr<const RestorePointSummary*> FindLastRestorePoint(const Catalog& catalog, const BackupHistory& history,
-                                                                const std::string& topic, const BackupEvent& deletion,
-                                                                std::map<int64_t, RestorePoint>& read) {
+}  // namespace
+
+absl::StatusOr<const RestorePointSummary*> LastRestorePointBefore(const Catalog& catalog, const BackupHistory& history,
+                                                                  const std::string& topic,
+                                                                  const BackupEvent& deletion) {
   size_t count = RestorePointsUpTo(history.restore_points, deletion.entry - 1);
   // These were taken before the deletion, and have waited for records.
   while (count < history.restore_points.size() && history.restore_points[count].time < deletion.time &&
@@ -37,18 +36,12 @@ absl::StatusOr<const RestorePointSummary*> FindLastRestorePoint(const Catalog& c
     ++count;
   for (; count > 0; --count) {
     const RestorePointSummary& summary = history.restore_points[count - 1];
-    if (!read.contains(summary.entry)) {
-      if (read.size() == kRestorePointsKeptMax) read.erase(std::prev(read.end()));
-      SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point, ReadRestorePoint(catalog, summary));
-      read.emplace(summary.entry, std::move(restore_point));
-    }
-    if (read.at(summary.entry).source.topics.contains(topic)) return &summary;
+    SLIP_ASSIGN_OR_RETURN(const auto restore_point, ShareRestorePoint(catalog, history, summary));
+    if (restore_point->source.topics.contains(topic)) return &summary;
     if (deletion.time.value - summary.time.value > kUnlistedMsMax) break;
   }
   return nullptr;
 }
-
-}  // namespace
 
 std::map<std::string, BackupEvent> FindDeletedTopics(const BackupHistory& history, int64_t entry) {
   std::map<std::string, BackupEvent> deleted;
@@ -61,16 +54,15 @@ std::map<std::string, BackupEvent> FindDeletedTopics(const BackupHistory& histor
 absl::StatusOr<std::vector<DeletedTopic>> ListDeletedTopics(const Catalog& catalog, const BackupHistory& history,
                                                             size_t count_max) {
   std::vector<DeletedTopic> deleted;
-  std::map<int64_t, RestorePoint> read;
   std::set<std::pair<std::string, int64_t>> found;  // a topic that no restore point has leads to the one before it
   for (auto event = history.events.rbegin(); event != history.events.rend() && deleted.size() < count_max; ++event) {
     const std::string topic = TopicOfDeletion(*event);
     if (topic.empty()) continue;
-    const absl::StatusOr<const RestorePointSummary*> last = FindLastRestorePoint(catalog, history, topic, *event, read);
+    const absl::StatusOr<const RestorePointSummary*> last = LastRestorePointBefore(catalog, history, topic, *event);
     if (!last.ok() && !absl::IsDataLoss(last.status())) return last.status();
     if (!last.ok() || *last == nullptr || !found.emplace(topic, (*last)->entry).second) continue;
-    const RestorePoint& restore_point = read.at((*last)->entry);
-    deleted.push_back({topic, *last, restore_point.source.topics.at(topic), MarksOfTopic(restore_point, topic)});
+    SLIP_ASSIGN_OR_RETURN(const auto restore_point, ShareRestorePoint(catalog, history, **last));
+    deleted.push_back({topic, *last, restore_point->source.topics.at(topic), MarksOfTopic(*restore_point, topic)});
   }
   std::ranges::reverse(deleted);
   return deleted;
@@ -79,13 +71,6 @@ absl::StatusOr<std::vector<DeletedTopic>> ListDeletedTopics(const Catalog& catal
 std::map<TopicPartition, PartitionMark> MarksOfTopic(const RestorePoint& restore_point, const std::string& topic) {
   return {restore_point.marks.lower_bound({topic, 0}),
           restore_point.marks.upper_bound({topic, std::numeric_limits<int32_t>::max()})};
-}
-
-absl::StatusOr<const RestorePointSummary*> LastRestorePointBefore(const Catalog& catalog, const BackupHistory& history,
-                                                                  const std::string& topic,
-                                                                  const BackupEvent& deletion) {
-  std::map<int64_t, RestorePoint> read;
-  return FindLastRestorePoint(catalog, history, topic, deletion, read);
 }
 
 }  // namespace slipstream

@@ -6,16 +6,42 @@
 #include "log/status.h"
 
 namespace slipstream {
+namespace {
+
+// Longer steps end at their multiples. So the searches of all topics read the same restore points, wherever they begin.
+constexpr size_t kUnalignedStepMax = 8;
+
+size_t StepBackFrom(size_t end, size_t step) {
+  const size_t next = end - std::min(step, end);
+  return step > kUnalignedStepMax ? next - next % step : next;
+}
+
+}  // namespace
+
+bool KnowsRecordsOf(const TopicAtRestorePoint& newer, const TopicAtRestorePoint& older) {
+  const auto is_known = [&](const auto& each) {
+    const auto found = newer.marks.find(each.first);
+    if (found == newer.marks.end()) return false;
+    const Lineage& lineage = each.second.lineage;
+    const BranchId oldest = lineage.ancestors.empty() ? lineage.branch : lineage.ancestors.front().branch;
+    // Without ids only the branches tell two topics of one name apart.
+    const bool has_them_itself = !newer.described.id.IsZero() && found->second.start <= each.second.start;
+    return has_them_itself || found->second.lineage.EndOf(oldest) >= Offset{0};
+  };
+  return newer.described.id == older.described.id && std::ranges::all_of(older.marks, is_known);
+}
 
 absl::StatusOr<const TopicAtRestorePoint*> TopicRestorePoints::At(const std::string& topic, size_t restore_point) {
   if (!read_.contains(restore_point)) {
-    SLIP_ASSIGN_OR_RETURN(RestorePoint whole, ReadRestorePoint(catalog_, history_.restore_points[restore_point]));
+    SLIP_ASSIGN_OR_RETURN(const auto whole,
+                          ShareRestorePoint(catalog_, history_, history_.restore_points[restore_point]));
     std::map<std::string, TopicAtRestorePoint>& topics = read_[restore_point];
-    for (auto& [name, mark] : whole.marks) {
+    for (const auto& [name, mark] : whole->marks) {
       if (!topics_.contains(name.topic)) continue;
       const auto [of_topic, is_first] = topics.try_emplace(name.topic);
-      if (is_first) of_topic->second.described = whole.source.topics[name.topic];
-      of_topic->second.marks[name.partition] = std::move(mark);
+      if (is_first && whole->source.topics.contains(name.topic))
+        of_topic->second.described = whole->source.topics.at(name.topic);
+      of_topic->second.marks[name.partition] = mark;
     }
   }
   const auto found = read_.at(restore_point).find(topic);
@@ -27,7 +53,7 @@ absl::StatusOr<const TopicAtRestorePoint*> TopicRestorePoints::At(const std::str
 TopicRestorePoints::Found TopicRestorePoints::FindLast(const std::string& topic, size_t end, const Test& passes) {
   std::optional<size_t> passed;
   for (size_t step = 1; end > (passed ? *passed + 1 : 0); step *= 2) {
-    const size_t restore_point = passed ? *passed + (end - *passed) / 2 : end - std::min(step, end);
+    const size_t restore_point = passed ? *passed + (end - *passed) / 2 : StepBackFrom(end, step);
     SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, At(topic, restore_point));
     if (passes(then))
       passed = restore_point;
@@ -55,6 +81,21 @@ TopicRestorePoints::Found TopicRestorePoints::FindBeforeLife(const std::string& 
   return FindLast(topic, restore_point, [life](const TopicAtRestorePoint* then) {
     return then == nullptr || then->described.id != life->described.id;
   });
+}
+
+absl::StatusOr<size_t> TopicRestorePoints::FindFirstInReach(const std::string& topic, size_t newest, size_t from) {
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const reader, At(topic, newest));
+  const auto is_out_of_reach = [reader](const TopicAtRestorePoint* then) {
+    return then == nullptr || !KnowsRecordsOf(*reader, *then);
+  };
+  const Found before = FindLast(topic, from, is_out_of_reach);
+  if (before.ok()) return *before ? **before + 1 : 0;
+
+  // The records do not depend on the restore points in between.
+  if (!absl::IsDataLoss(before.status())) return before.status();
+  SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, At(topic, 0));
+  if (is_out_of_reach(oldest)) return before.status();
+  return size_t{0};
 }
 
 }  // namespace slipstream

@@ -21,6 +21,15 @@ struct TopicAtRestorePoint {
   std::map<int32_t, PartitionMark> marks;
 };
 
+// Returns 0 for a partition that was added later.
+inline Offset LogStartAt(const TopicAtRestorePoint& then, int32_t partition) {
+  return then.marks.contains(partition) ? then.marks.at(partition).start : Offset{0};
+}
+
+// Returns true if the newer one can read the records of the older one. It cannot if that is another topic of this name.
+// After a new copy or a truncation it may not know the branches of older records.
+bool KnowsRecordsOf(const TopicAtRestorePoint& newer, const TopicAtRestorePoint& older);
+
 // A restore point is named by its index in BackupHistory::restore_points.
 // All calls block, and their errors are those of ReadRestorePoint.
 class TopicRestorePoints {
@@ -41,6 +50,9 @@ class TopicRestorePoints {
   // Returns the last restore point before this one that lacks the topic, or has another one of that name.
   // REQUIRES: this one has it.
   Found FindBeforeLife(const std::string& topic, size_t restore_point);
+  // Goes back from `from`, and returns the oldest restore point whose records `newest` can read.
+  // REQUIRES: both have the topic.
+  absl::StatusOr<size_t> FindFirstInReach(const std::string& topic, size_t newest, size_t from);
 
  private:
   const Catalog& catalog_;

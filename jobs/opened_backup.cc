@@ -1,5 +1,6 @@
 #include "jobs/opened_backup.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -31,16 +32,41 @@ absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise) 
   return WithExitCode(status, absl::IsDataLoss(status) ? ExitCode::kDivergence : otherwise);
 }
 
-absl::StatusOr<OpenedBackup> OpenedBackup::Open(std::unique_ptr<ObjectStore> store, WarningSink warn) {
+absl::StatusOr<OpenedBackup> OpenedBackup::Open(std::unique_ptr<ObjectStore> store, WarningSink warn,
+                                                TopicChooser indexed) {
   SLIP_ASSIGN_OR_RETURN(Catalog catalog, WithBackupExitCode(Catalog::Open(*store), ExitCode::kCannotStart));
   if (!catalog.damage().ok())
     warn(absl::StrCat(catalog.damage().message(), "; the restore points after it may lack records"));
-  SLIP_ASSIGN_OR_RETURN(BackupHistory history, WithBackupExitCode(ReadHistory(catalog), ExitCode::kCannotStart));
-  return OpenedBackup{std::move(store), std::move(catalog), std::move(history), std::move(warn)};
+  std::optional<RangeIndex> index;
+  if (indexed) index.emplace(std::move(indexed));
+  SLIP_ASSIGN_OR_RETURN(BackupHistory history,
+                        WithBackupExitCode(ReadHistory(catalog, index ? &*index : nullptr), ExitCode::kCannotStart));
+  return OpenedBackup{std::move(store), std::move(catalog), std::move(history), std::move(warn), std::move(index)};
 }
 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen,
                                                const PartVisitor& on_part) const {
+  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const summary, Require(at));
+  return Plan(*summary, is_chosen, on_part);
+}
+
+absl::StatusOr<RestorePlan> OpenedBackup::Plan(const RestorePointSummary& summary, const PartitionChooser& is_chosen,
+                                               const PartVisitor& on_part) const {
+  WarnIfMarked(summary);
+  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point,
+                        WithBackupExitCode(ReadRestorePoint(catalog, summary), ExitCode::kCannotStart));
+  return WithBackupExitCode(PlanRestore(catalog, std::move(restore_point), is_chosen, nullptr, on_part),
+                            ExitCode::kCannotStart);
+}
+
+absl::StatusOr<RestorePlan> OpenedBackup::PlanMarks(RestorePoint restore_point, size_t ranges_max) const {
+  const auto is_indexed = [this](const auto& mark) { return index->Covers(mark.first.topic); };
+  if (index && std::ranges::all_of(restore_point.marks, is_indexed))
+    return PlanFromIndex(*index, std::move(restore_point), ranges_max);
+  return WithBackupExitCode(PlanRestore(catalog, std::move(restore_point), AnyPartition), ExitCode::kCannotStart);
+}
+
+absl::StatusOr<const RestorePointSummary*> OpenedBackup::Require(const std::string& at) const {
   SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParsePointInTime(at));  // the flag has checked it
   if (time) WarnOfTimesOutOfOrder(history.restore_points, warn);
   const RestorePointSummary* const summary = Choose(at);
@@ -52,20 +78,19 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const Part
                            FormatPointInTime(history.restore_points.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
   }
-  return Plan(*summary, is_chosen, on_part);
+  return summary;
 }
 
-absl::StatusOr<RestorePlan> OpenedBackup::Plan(const RestorePointSummary& summary, const PartitionChooser& is_chosen,
-                                               const PartVisitor& on_part) const {
+void OpenedBackup::WarnIfMarked(const RestorePointSummary& summary) const {
   const auto is_this = [&](const RestorePointSummary& each) {
     return each.entry == summary.entry && each.time == summary.time;
   };
   if (std::ranges::any_of(std::span(history.restore_points).first(history.marked), is_this))
     warn("this restore point is marked for deletion; to keep it while it is read, prune with a longer --keep first");
-  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point,
-                        WithBackupExitCode(ReadRestorePoint(catalog, summary), ExitCode::kCannotStart));
-  return WithBackupExitCode(PlanRestore(catalog, std::move(restore_point), is_chosen, nullptr, on_part),
-                            ExitCode::kCannotStart);
+}
+
+absl::StatusOr<std::shared_ptr<const RestorePoint>> OpenedBackup::Read(const RestorePointSummary& summary) const {
+  return WithBackupExitCode(ShareRestorePoint(catalog, history, summary), ExitCode::kCannotStart);
 }
 
 const RestorePointSummary* OpenedBackup::Choose(const std::string& at) const {
@@ -78,8 +103,10 @@ std::string OpenedBackup::NameOfPoint(const RestorePointSummary& restore_point) 
 }
 
 const RestorePointSummary* OpenedBackup::FindPoint(const std::string& name) const {
-  const auto found =
-      std::ranges::find(history.restore_points, name, [this](const auto& each) { return NameOfPoint(each); });
+  Timestamp time;
+  if (!absl::SimpleAtoi(name.substr(name.rfind('/') + 1), &time.value)) return nullptr;
+  const auto found = std::ranges::find_if(
+      history.restore_points, [&](const auto& each) { return each.time == time && NameOfPoint(each) == name; });
   return found == history.restore_points.end() ? nullptr : &*found;
 }
 

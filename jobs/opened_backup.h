@@ -4,7 +4,9 @@
 #include <absl/status/statusor.h>
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "backup/restore_plan.h"
@@ -26,9 +28,11 @@ struct OpenedBackup {
   Catalog catalog;
   BackupHistory history;
   WarningSink warn;
+  std::optional<RangeIndex> index;
 
-  // Warns if the catalog is damaged.
-  static absl::StatusOr<OpenedBackup> Open(std::unique_ptr<ObjectStore> store, WarningSink warn);
+  // Warns if the catalog is damaged. `indexed`: the topics for which the caller needs several plans.
+  static absl::StatusOr<OpenedBackup> Open(std::unique_ptr<ObjectStore> store, WarningSink warn,
+                                           TopicChooser indexed = nullptr);
   // Plans the last restore point at or before `at`, the text of --at. Warns if times are out of order, or if the
   // restore point is marked for deletion.
   absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen,
@@ -36,6 +40,13 @@ struct OpenedBackup {
   // REQUIRES: `summary` equals one of history.restore_points.
   absl::StatusOr<RestorePlan> Plan(const RestorePointSummary& summary, const PartitionChooser& is_chosen,
                                    const PartVisitor& on_part = nullptr) const;
+  // Plans all marks, from the index if that covers them. It may end a partition after `ranges_max` ranges.
+  absl::StatusOr<RestorePlan> PlanMarks(RestorePoint restore_point, size_t ranges_max = SIZE_MAX) const;
+
+  // The first steps of Plan, with its errors and warnings.
+  absl::StatusOr<const RestorePointSummary*> Require(const std::string& at) const;
+  void WarnIfMarked(const RestorePointSummary& summary) const;
+  absl::StatusOr<std::shared_ptr<const RestorePoint>> Read(const RestorePointSummary& summary) const;
 
   // Returns the restore point that Plan chooses; nullptr: there is none.
   const RestorePointSummary* Choose(const std::string& at) const;

@@ -47,6 +47,7 @@ absl::StatusOr<bool> SearchRangeForTime(const RangeReader::Read& read, Timestamp
 
 void SurveyTimestamp(Timestamp time, RecordSurvey& survey) {
   if (time < Timestamp{0}) return;
+  if (survey.first < Timestamp{0}) survey.first = time;
   survey.oldest = survey.oldest < Timestamp{0} ? time : std::min(survey.oldest, time);
   survey.newest = std::max(survey.newest, time);
 }
@@ -56,8 +57,8 @@ absl::Status SurveyBatch(const RecordBatchView& batch, OffsetRange range, Record
   if (batch.is_control() || batch.record_count() == 0 || batch.base_offset() >= range.to) return absl::OkStatus();
   int64_t records = batch.record_count(), batch_bytes = std::ssize(batch.bytes());
   if (batch.base_offset() >= range.from && batch.next_offset() <= range.to) {
-    SurveyTimestamp(batch.max_timestamp(), survey);
     if (!batch.has_delete_horizon()) SurveyTimestamp(batch.RecordTimestamp(0), survey);
+    SurveyTimestamp(batch.max_timestamp(), survey);
   } else {
     records = 0;
     std::vector<std::byte> storage;
@@ -77,14 +78,17 @@ absl::Status SurveyBatch(const RecordBatchView& batch, OffsetRange range, Record
   return absl::OkStatus();
 }
 
-absl::Status SurveyWanted(const WantedRecords& wanted, const RecordSet& set, RecordSurvey& survey) {
+absl::Status SurveyWanted(const WantedRecords& wanted, const RecordSet& set, const SurveyVisitor& visit,
+                          RecordSurvey& survey) {
   AbortedBatches aborted(wanted.aborted);
   for (const ByteSpan batches : wanted.batches) {
     for (BatchWalker walker(batches); walker.Next();) {
       const RecordBatchView batch = walker.batch();
       if (aborted.Contains(batch)) continue;
-      for (const OffsetRange& part : set.PartsOf({batch.base_offset(), batch.next_offset()}, batch.producer_id()))
+      for (const OffsetRange& part : set.PartsOf({batch.base_offset(), batch.next_offset()}, batch.producer_id())) {
         SLIP_RETURN_IF_ERROR(SurveyBatch(batch, part, survey));
+        if (visit && !batch.is_control()) SLIP_RETURN_IF_ERROR(visit(wanted.partition, batch, part));
+      }
     }
   }
   for (const UnendedTransaction& each : wanted.unended)
@@ -127,7 +131,8 @@ RecordSet RecordSurvey::WithoutUnended(RecordSet set) const {
 }
 
 absl::StatusOr<RecordSurveys> SurveyRecords(ObjectStore& store, const RestorePlan& plan,
-                                            const TransactionLedger& ledger, const RecordSets& sets) {
+                                            const TransactionLedger& ledger, const RecordSets& sets,
+                                            const SurveyVisitor& visit) {
   RecordSurveys surveys;
   std::vector<WantedRecords> wanted;
   for (const auto& [name, set] : sets) {
@@ -138,7 +143,7 @@ absl::StatusOr<RecordSurveys> SurveyRecords(ObjectStore& store, const RestorePla
   while (!wanted.empty()) {
     SLIP_RETURN_IF_ERROR(reader.Read(wanted, kSurveyedBytesAtOnce, kSurveyWaitMax));
     for (WantedRecords& each : wanted) {
-      SLIP_RETURN_IF_ERROR(SurveyWanted(each, sets.at(each.partition), surveys.at(each.partition)));
+      SLIP_RETURN_IF_ERROR(SurveyWanted(each, sets.at(each.partition), visit, surveys.at(each.partition)));
       each.from = each.next;
     }
     std::erase_if(wanted, [&](const WantedRecords& each) {

@@ -5,12 +5,14 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
 #include "backup/read/transaction_outcomes.h"
 #include "backup/restore_plan.h"
 #include "fetcher/client/record_set.h"
+#include "log/record_batch.h"
 
 namespace slipstream {
 
@@ -29,6 +31,7 @@ struct RecordSurvey {
   int64_t records = 0, bytes = 0;
   int64_t batch_bytes_max = 0;
   Timestamp oldest, newest;  // as the headers of the batches tell; -1: no record has a timestamp
+  Timestamp first;           // of the first record that has one
   // What the count leaves out.
   std::vector<UnendedTransaction> unended;
   std::vector<OffsetRange> lost;
@@ -36,8 +39,11 @@ struct RecordSurvey {
   RecordSet WithoutUnended(RecordSet set) const;
 };
 using RecordSurveys = std::map<TopicPartition, RecordSurvey>;
+// Sees each part of a batch that is counted. Its error ends the survey.
+using SurveyVisitor = std::function<absl::Status(const TopicPartition&, const RecordBatchView&, OffsetRange part)>;
 // Counts the committed records of these sets. kDataLoss: one is damaged, and the plan does not pass damage.
 absl::StatusOr<RecordSurveys> SurveyRecords(ObjectStore& store, const RestorePlan& plan,
-                                            const TransactionLedger& ledger, const RecordSets& sets);
+                                            const TransactionLedger& ledger, const RecordSets& sets,
+                                            const SurveyVisitor& visit = nullptr);
 
 }  // namespace slipstream

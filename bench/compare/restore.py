@@ -65,13 +65,14 @@ def measure_cluster(options: argparse.Namespace, directory: pathlib.Path, figure
                     figures.add([name], topic.size / MB / seconds, usage.cpu_seconds * GB / topic.size, usage.rss_mib)
 
 
-def generated_backup(partitions: int, minutes: int) -> pathlib.Path:
-    location = ROOT / "build" / "compare" / f"backup-{partitions}-{minutes}"
+def generated_backup(partitions: int, minutes: int, per_topic: int = 10, kept_minutes: int | None = None) -> pathlib.Path:
+    shape = [str(number) for number in (partitions, per_topic, minutes, kept_minutes or minutes)]
+    location = ROOT / "build" / "compare" / "-".join(["backup", *shape])
     if not location.exists():
         build("long_backup")
         note(f"generating {location}")
         shutil.rmtree(part := location.with_suffix(".part"), ignore_errors=True)
-        subprocess.run([ROOT / "build" / "release" / "long_backup", part, str(partitions), str(minutes)], check=True)
+        subprocess.run([ROOT / "build" / "release" / "long_backup", part, *shape], check=True)
         part.rename(location)
     return location
 

@@ -15,6 +15,7 @@
 #include "fetcher/client/topic_filter.h"
 #include "fetcher/follow/notice_joiner.h"
 #include "jobs/exit_code.h"
+#include "jobs/restore/record_choice.h"
 #include "jobs/restore/restore_ranges.h"
 #include "log/record_batch.h"
 #include "log/status.h"
@@ -26,19 +27,40 @@ namespace {
 constexpr std::chrono::minutes kRestorePointIsFarBefore{5};
 
 // Somebody who restores a topic mostly wants it as it was before it was deleted.
-absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& plan, const TopicFilter& topics,
+absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePoint& chosen, const TopicFilter& topics,
                                  const std::set<std::string>& present, bool are_named) {
-  for (const auto& [topic, deletion] : FindDeletedTopics(backup.history, plan.summary.entry)) {
+  for (const auto& [topic, deletion] : FindDeletedTopics(backup.history, chosen.summary.entry)) {
     SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(topic));
     const bool exists = present.contains(topic);
     if (!matches || (!exists && !are_named)) continue;
-    WarnOfDeletedTopic(backup, plan.summary, topic, deletion, exists);
+    WarnOfDeletedTopic(backup, chosen.summary, topic, deletion, exists);
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const RestoreRequest& request,
-                                       const RestorePointSummary* noted, const std::set<std::string>& begun = {}) {
+absl::StatusOr<RestorePoint> ReadChosenPart(const OpenedBackup& backup, const RestorePointSummary& summary,
+                                            const PartitionChooser& is_chosen) {
+  backup.WarnIfMarked(summary);
+  SLIP_ASSIGN_OR_RETURN(const auto whole, backup.Read(summary));
+  RestorePoint part;
+  part.summary = whole->summary;
+  part.source.groups = whole->source.groups;
+  for (const auto& [name, mark] : whole->marks) {
+    if (!IsInternalTopic(name.topic)) {
+      SLIP_ASSIGN_OR_RETURN(const bool is_wanted, WithBackupExitCode(is_chosen(name), ExitCode::kCannotStart));
+      if (!is_wanted) continue;
+      const auto [topic, is_first] = part.source.topics.try_emplace(name.topic);
+      if (is_first && whole->source.topics.contains(name.topic)) topic->second = whole->source.topics.at(name.topic);
+    }
+    part.marks[name] = mark;
+  }
+  return part;
+}
+
+// Returns the restore point with only the chosen partitions, and those of Kafka's internal topics.
+absl::StatusOr<RestorePoint> ChooseRestoredPartitions(const OpenedBackup& backup, const RestoreRequest& request,
+                                                      const RestorePointSummary* noted,
+                                                      const std::set<std::string>& begun = {}) {
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", request.topics));
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(request));
   const TopicFilter filter{topics, exclude};
@@ -54,30 +76,31 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
     of_vendor.insert(each.topic);
     return false;
   };
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan,
-                        noted != nullptr ? backup.Plan(*noted, is_chosen) : backup.Plan(request.at, is_chosen));
-  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, plan, filter, all, !request.topics.empty()));
+  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const summary,
+                        noted != nullptr ? noted : backup.Require(request.at));
+  SLIP_ASSIGN_OR_RETURN(RestorePoint chosen, ReadChosenPart(backup, *summary, is_chosen));
+  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, chosen, filter, all, !request.topics.empty()));
   if (!of_vendor.empty()) backup.warn(ExplainVendorTopics({of_vendor.begin(), of_vendor.end()}));
 
   SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses,
                         CheckTopicPatterns(topics, exclude, {all.begin(), all.end()}, backup.warn));
   const bool excludes = !request.exclude.empty() || !of_vendor.empty();
   if (all.empty() && !misses.empty()) misses = {"the source had no topics; choose an earlier restore point with --at"};
-  if (misses.empty() && excludes && request.partitions.empty() && plan.source.topics.empty())
+  if (misses.empty() && excludes && request.partitions.empty() && chosen.source.topics.empty())
     misses.emplace_back("all matching topics are excluded");
   for (const int32_t number : request.partitions)
     if (misses.empty() &&
-        std::ranges::none_of(plan.source.topics, [&](const auto& topic) { return number < topic.second.partitions; }))
+        std::ranges::none_of(chosen.source.topics, [&](const auto& topic) { return number < topic.second.partitions; }))
       misses.push_back(absl::StrCat("the chosen topics have no partition ", number));
   if (misses.empty()) {
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
                           topics.ExplainExclusions({all.begin(), all.end()}, exclude, "topic"));
     for (const std::string& sentence : excluded) backup.warn(sentence);
-    return plan;
+    return chosen;
   }
-  return WithExitCode(
-      absl::NotFoundError(absl::StrCat("at ", FormatPointInTime(plan.summary.time), ", ", absl::StrJoin(misses, "; "))),
-      ExitCode::kCannotStart);
+  return WithExitCode(absl::NotFoundError(absl::StrCat("at ", FormatPointInTime(chosen.summary.time), ", ",
+                                                       absl::StrJoin(misses, "; "))),
+                      ExitCode::kCannotStart);
 }
 
 // Warns where the restore point is not exact. Returns true if it lacks records.
@@ -173,19 +196,46 @@ absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreReque
       ExitCode::kDivergence);
 }
 
-absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const RestorePlan& whole,
+// Somebody who wants no history of all topics still needs each key of a compacted one, such as _schemas.
+absl::Status WarnOfSkippedKeys(const RestorePoint& chosen, const PartitionRanges& ranges, const RestoreRequest& request,
+                               const WarningSink& warn) {
+  std::set<std::string> topics;
+  for (const auto& [name, range] : ranges)
+    if (range.from > chosen.marks.at(name).start && IsCompacted(chosen.source.topics.at(name.topic)))
+      topics.insert(name.topic);
+
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns patterns, ParsePatternFlag("--topic", request.topics));
+  for (const std::string& named : patterns.LiteralNames()) topics.erase(named);
+  for (const std::string& topic : topics)
+    warn(absl::StrCat("topic ", topic,
+                      " is compacted, and a late start leaves out keys that are still valid; add --exclude ", topic,
+                      ", and restore it without a range"));
+  return absl::OkStatus();
+}
+
+// A partition that an earlier run has begun keeps its `noted` range.
+absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const RestorePoint& whole,
                                              const RestoreRequest& request, const PartitionRanges& noted) {
-  PartitionRanges ranges, kept;
-  for (const auto& [name, partition] : whole.partitions) {
+  PartitionRanges ranges;
+  std::vector<TopicPartition> undecided;
+  for (const auto& [name, mark] : whole.marks) {
     if (noted.contains(name))
-      kept[name] = noted.at(name);
+      ranges[name] = noted.at(name);
     else if (!IsInternalTopic(name.topic))
-      ranges[name] = LimitByOffsetFlags({partition.mark.start, partition.mark.end}, request);
+      undecided.push_back(name);
   }
-  if (!ranges.empty()) {
-    SLIP_ASSIGN_OR_RETURN(ranges, LimitByTimeFlags(backup, whole.summary, std::move(ranges), request));
-  }
-  ranges.merge(kept);
+
+  SLIP_ASSIGN_OR_RETURN(RecordChoice choice, ChooseRecords(backup, whole.summary, undecided, request));
+  for (const std::string& sentence : choice.remarks) backup.warn(sentence);
+  for (const std::string& sentence : choice.shortfalls) backup.warn(sentence);
+  if (!choice.shortfalls.empty() && !request.accepts_gaps)
+    return WithExitCode(
+        absl::OutOfRangeError(
+            "this restore would lack the first records of its range; add --accept-gaps to restore the others"),
+        ExitCode::kGap);
+
+  ranges.merge(choice.ranges);
+  SLIP_RETURN_IF_ERROR(WarnOfSkippedKeys(whole, ranges, request, backup.warn));
   if (std::ranges::any_of(ranges, [](const auto& each) { return each.second.from < each.second.to; })) return ranges;
   return CannotStart(
       absl::NotFoundError(absl::StrCat("at ", FormatPointInTime(whole.summary.time),
@@ -262,14 +312,13 @@ absl::StatusOr<RestorePlan> PlanNeededRanges(const OpenedBackup& backup, const R
                                              const NeedsOfRanges& needs, bool appends) {
   const bool has_transactions =
       std::ranges::any_of(needs, [](const auto& each) { return each.second.has_transactions; });
-  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point, ReadRestorePoint(backup.catalog, whole.summary));
-  restore_point.marks.clear();
+  RestorePoint restore_point{whole.summary, whole.source, {}};
   for (const auto& [name, partition] : whole.partitions) {
     if (appends && (name.topic == kOffsetsTopic || (name.topic == kTransactionsTopic && !has_transactions))) continue;
     PartitionMark& mark = restore_point.marks[name] = partition.mark;
     if (needs.contains(name)) needs.at(name).Shorten(mark);
   }
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRestore(backup.catalog, std::move(restore_point), AnyPartition));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.PlanMarks(std::move(restore_point)));
   for (auto& [name, partition] : plan.partitions) partition.lacks_ranges = whole.partitions.at(name).lacks_ranges;
   return plan;
 }
@@ -355,6 +404,15 @@ absl::StatusOr<TopicPatterns> ParseExcludeFlag(const RestoreRequest& request) {
   return ParsePatternFlag("--exclude", request.exclude);
 }
 
+absl::StatusOr<TopicChooser> TopicsToIndex(const RestoreRequest& request) {
+  if (!request.appends && RangeFlagsOf(request).empty()) return TopicChooser();
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", request.topics));
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(request));
+  return TopicChooser([topics, exclude](const std::string& name) {
+    return TopicFilter{topics, exclude}.Matches(name).value_or(false);
+  });
+}
+
 void LostRangeReporter::Report(const PlannedRange& range, const absl::Status& why) {
   const std::lock_guard lock(mutex_);
   if (!reported_.emplace(range.partition, range.from).second) return;
@@ -377,8 +435,11 @@ absl::StatusOr<PlannedRestore> PlannedRestore::Make(const OpenedBackup& backup, 
                                                     const std::set<std::string>& begun) {
   const bool resumes = noted != nullptr;
   SLIP_RETURN_IF_ERROR(RefuseDamagedCatalog(backup, request, resumes));
-  SLIP_ASSIGN_OR_RETURN(RestorePlan whole, PlanChosen(backup, request, noted, begun));
-  if (RangeFlagsOf(request).empty()) return AnnouncePlan(std::move(whole), {}, backup, request, events, resumes);
+  SLIP_ASSIGN_OR_RETURN(RestorePoint whole, ChooseRestoredPartitions(backup, request, noted, begun));
+  if (RangeFlagsOf(request).empty()) {
+    SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.PlanMarks(std::move(whole)));
+    return AnnouncePlan(std::move(plan), {}, backup, request, events, resumes);
+  }
   SLIP_ASSIGN_OR_RETURN(PartitionRanges chosen, ChooseRanges(backup, whole, request, noted_ranges));
   return OfRanges(backup, request, events, whole.summary, std::move(chosen), resumes);
 }
@@ -397,7 +458,8 @@ size_t PlannedRestore::partitions() const {
 }
 
 absl::Status CheckNewestIsComplete(const OpenedBackup& backup, const RestoreRequest& request) {
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanChosen(backup, request, nullptr));
+  SLIP_ASSIGN_OR_RETURN(RestorePoint chosen, ChooseRestoredPartitions(backup, request, nullptr));
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, backup.PlanMarks(std::move(chosen)));
   if (!WarnOfFlaws(backup, plan)) return absl::OkStatus();
   return WithExitCode(
       absl::OutOfRangeError("the newest restore point is incomplete; look for the cause in the backup's log"),

@@ -25,6 +25,9 @@ absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vect
 // Returns the patterns of --exclude. Without any they match no name.
 absl::StatusOr<TopicPatterns> ParseExcludeFlag(const RestoreRequest& request);
 
+// Returns the topics whose ranges OpenedBackup should index for this request; nullptr: it needs only one plan.
+absl::StatusOr<TopicChooser> TopicsToIndex(const RestoreRequest& request);
+
 // Returns why the restore must not begin, if a pattern of --topic matches none of `known`. Otherwise warns of terms
 // that select nothing, and of dots that match other characters.
 absl::StatusOr<std::vector<std::string>> CheckTopicPatterns(const TopicPatterns& topics, const TopicPatterns& exclude,

@@ -1,6 +1,5 @@
 #include "jobs/restore/restore_append.h"
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -14,11 +13,13 @@
 #include "backup/read/coordinator_state.h"
 #include "backup/read/record_survey.h"
 #include "backup/restore_point_source.h"
+#include "backup/topic_history.h"
 #include "fetcher/client/selection.h"
 #include "fetcher/client/topic_filter.h"
-#include "jobs/amounts.h"
 #include "jobs/rename_all.h"
 #include "jobs/restore/append/append_choice.h"
+#include "jobs/restore/append/found_copies.h"
+#include "jobs/restore/append/topic_checks.h"
 #include "jobs/restore/planned_restore.h"
 #include "jobs/restore/restore_end.h"
 #include "jobs/restore/restore_ranges.h"
@@ -29,14 +30,13 @@
 #include "mirror/restore/append_count.h"
 #include "mirror/restore/ranged_source.h"
 #include "session/admin/ask_at_once.h"
+#include "settings/time/point_in_time.h"
 
 namespace slipstream {
 namespace {
 
 // The search for copies reads as much of a partition as the append writes there, or this much.
 constexpr int64_t kCopySearchBytesMin = 16 << 20;
-// The brokers' default for offset.metadata.max.bytes, and what a checkpoint's numbers may gain while its append runs.
-constexpr size_t kAppendCheckpointBytesMax = 4096, kAppendCheckpointGrowthBytes = 160;
 
 // The topics whose records end in one restore point.
 struct AppendOfRestorePoint {
@@ -45,15 +45,6 @@ struct AppendOfRestorePoint {
   TransactionLedger ledger;
   RecordSurveys surveys;  // of the new appends
 };
-
-bool IsNewAppend(const RestoreCheckpoint& checkpoint) { return checkpoint.producer.producer_id < 0; }
-
-AppendedRecords AppendedRecordsOf(const RecordSurvey& survey) {
-  const int64_t now = absl::ToUnixMillis(absl::Now());
-  if (survey.oldest < Timestamp{0}) return {survey.records, survey.bytes};
-  return {survey.records, survey.bytes, std::max<int64_t>(now - survey.oldest.value, 0),
-          std::max<int64_t>(survey.newest.value - now, 0)};
-}
 
 // Notes exactly what the append will write, so that a later one finds the rest.
 void NoteSurvey(const TopicPartition& from, const RecordSurvey& survey, const WarningSink& warn,
@@ -65,37 +56,6 @@ void NoteSurvey(const TopicPartition& from, const RecordSurvey& survey, const Wa
     warn(absl::StrCat(from.ToString(), ": once the backup is repaired, the same command appends the lost offsets"));
   else if (!survey.unended.empty())
     warn(DescribeUnendedTransaction(from, survey.unended.front().offsets.from));
-}
-
-// A topic that was created again has the default limit. The batches of a resumed append were checked by its first run.
-absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice, const RecordSurveys& surveys) {
-  int64_t largest = 0, limit = 0;
-  for (const auto& [to, checkpoint] : choice.checkpoints)
-    if (IsNewAppend(checkpoint))
-      largest = std::max(largest, surveys.at({checkpoint.source_topic, to.partition}).batch_bytes_max);
-  const auto setting = topic.settings.find("max.message.bytes");
-  if (setting == topic.settings.end() || !absl::SimpleAtoi(setting->second.value.value_or(""), &limit) ||
-      largest <= limit)
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("topic ", topic.name, " of the target has max.message.bytes=", limit,
-                   ", and would refuse a record batch of ", largest, " bytes; raise it above that"));
-}
-
-absl::Status CheckCheckpointsFit(const AppendChoice& choice) {
-  for (const auto& [to, checkpoint] : choice.checkpoints) {
-    if (!IsNewAppend(checkpoint) ||
-        PrintRestoreCheckpoint(checkpoint, SIZE_MAX).size() + kAppendCheckpointGrowthBytes <= kAppendCheckpointBytesMax)
-      continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        to.ToString(), " has too many open transactions or earlier appends for a checkpoint of ",
-        kAppendCheckpointBytesMax, " bytes. Restore under another name with --topic-prefix, without --append",
-        checkpoint.append->earlier.empty()
-            ? "; or choose fewer transactions with --at or a range"
-            : absl::StrCat("; or delete the topic's offsets in group ", kAppendCheckpointsGroup,
-                           ", and give a range without the records that it has got")));
-  }
-  return absl::OkStatus();
 }
 
 // One run of `restore --append`. It plans and checks all topics before it writes to one.
@@ -140,7 +100,8 @@ class ClusterAppendRun {
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await RefuseCopies()));
     for (auto& [entry, append] : appends_) SLIP_CO_RETURN_IF_ERROR(Plan(append));
     for (const auto& [entry, append] : appends_)
-      for (const auto& [name, choice] : append.topics) co_await WarnOfUnnotedCopies(choice, append.surveys);
+      for (const auto& [name, choice] : append.topics)
+        SLIP_CO_RETURN_IF_ERROR(co_await CheckUnnotedCopies(choice, append));
     co_return absl::OkStatus();
   }
 
@@ -149,11 +110,16 @@ class ClusterAppendRun {
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", request_.topics));
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(request_));
     std::set<std::string> known;
+    std::map<std::string, BackupEvent> deleted;
     if (const RestorePointSummary* const summary = backup_.Choose(request_.at)) {
-      SLIP_ASSIGN_OR_RETURN(const RestorePoint restore_point,
-                            WithBackupExitCode(ReadRestorePoint(backup_.catalog, *summary), ExitCode::kCannotStart));
-      for (const auto& [name, described] : restore_point.source.topics) known.insert(name);
+      SLIP_ASSIGN_OR_RETURN(const auto restore_point, backup_.Read(*summary));
+      for (const auto& [name, described] : restore_point->source.topics) known.insert(name);
+      deleted = FindDeletedTopics(backup_.history, summary->entry);
     }
+    for (const auto& [name, deletion] : deleted)
+      if (const auto there = target_.metadata().topics.find(config_.names.Of(name));
+          there != target_.metadata().topics.end() && !there->second.partitions.empty())
+        known.insert(name);
     for (const std::string& name : TopicFilter::Offered(target_.metadata()))
       if (config_.names.Of(name) == name) known.insert(name);
     std::erase_if(known, [&topics](const std::string& name) { return IsUnnamedVendorTopic(name, topics); });
@@ -162,6 +128,9 @@ class ClusterAppendRun {
     for (const std::string& name : config_.names.PlainNames()) known.insert(name);
     for (const std::string& name : topics.LiteralNames())
       if (config_.names.Of(name) != name) known.insert(name);
+
+    std::erase_if(deleted, [&known](const auto& each) { return known.contains(each.first); });
+    SLIP_RETURN_IF_ERROR(WarnOfMissingTopics(deleted, {topics, exclude}));
 
     const std::vector<std::string> names(known.begin(), known.end());
     SLIP_ASSIGN_OR_RETURN(const ResolvedSelection resolved, ResolveSelection(NameKind::kTopic, topics, exclude, names));
@@ -176,6 +145,21 @@ class ClusterAppendRun {
         misses.empty()
             ? "all matching topics are excluded"
             : absl::StrCat(absl::StrJoin(misses, "; "), ". A topic that nobody has created again needs no --append")));
+  }
+
+  // Somebody may have deleted them on purpose, so they stop no other topic.
+  absl::Status WarnOfMissingTopics(const std::map<std::string, BackupEvent>& deleted, const TopicFilter& filter) const {
+    for (const auto& [name, deletion] : deleted) {
+      SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(name));
+      if (!matches) continue;
+      const auto last = LastRestorePointBefore(backup_.catalog, backup_.history, name, deletion);
+      if (last.ok() && *last == nullptr) continue;
+      backup_.warn(absl::StrCat(
+          "topic ", name,
+          " was deleted, and is left out since the target does not have it; restore it without --append, with ",
+          last.ok() ? "--at '" + FormatPointInTime((*last)->time) + "'" : "an earlier --at"));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status ChooseAll(const MirroredTopics& names) {
@@ -194,7 +178,9 @@ class ClusterAppendRun {
           ChooseAppend({backup_, restore_points, target, from, in_use_.at(to), request_}, stored_checkpoints));
       remarks.insert(remarks.end(), choice.remarks.begin(), choice.remarks.end());
       if (choice.restore_point == nullptr) continue;
-      if (HasWorkLeft(choice)) SLIP_RETURN_IF_ERROR(CannotStart(CheckTopic(in_use_.at(to), from, choice.described)));
+      if (HasWorkLeft(choice))
+        SLIP_RETURN_IF_ERROR(
+            CannotStart(CheckAppendedTopic(in_use_.at(to), from, choice, request_.target, backup_.warn)));
       AppendOfRestorePoint& append = appends_[choice.restore_point->entry];
       append.topics[to] = std::move(choice);
     }
@@ -203,28 +189,6 @@ class ClusterAppendRun {
       if (remark != last) backup_.warn(remark);
     return appends_.empty() ? CannotStart(absl::NotFoundError(absl::StrCat("nothing to append: ", last)))
                             : absl::OkStatus();
-  }
-
-  absl::Status CheckTopic(const TopicInUse& topic, const std::string& from, const DescribedTopic& described) const {
-    SLIP_RETURN_IF_ERROR(topic.CheckIsNotCompacted());
-    SLIP_RETURN_IF_ERROR(topic.CheckAccepts({}));
-    // A producer that creates a topic gives it the default policy, and its owner will compact it again.
-    if (from == topic.name && IsCompacted(described))
-      return absl::FailedPreconditionError(
-          absl::StrCat("topic ", from,
-                       " had cleanup.policy=compact, so old values would replace newer ones; restore "
-                       "under another name with --topic-prefix, without --append"));
-    const auto count = std::ssize(topic.partitions);
-    if (count < described.partitions)
-      return absl::FailedPreconditionError(
-          absl::StrCat("topic ", topic.name, " of the target has ", Counted(count, "partition", "partitions"),
-                       " and had ", described.partitions, "; add the others with: kafka-topics.sh --bootstrap-server ",
-                       request_.target, " --alter --topic ", topic.name, " --partitions ", described.partitions));
-    if (count > described.partitions)
-      backup_.warn(
-          absl::StrCat("topic ", topic.name, " has ", count, " partitions and had ", described.partitions,
-                       "; records keep their partition, so old and new records of a key may lie in different ones"));
-    return absl::OkStatus();
   }
 
   asio::awaitable<absl::Status> RefuseCopies() {
@@ -271,9 +235,8 @@ class ClusterAppendRun {
         if (const TopicPartition from{checkpoint.source_topic, to.partition}; IsNewAppend(checkpoint))
           NoteSurvey(from, surveys->at(from), backup_.warn, *checkpoint.append);
       events_.OnAppendChoice(name, choice);
-      SLIP_RETURN_IF_ERROR(CheckRecords(in_use_.at(name), choice));
-      SLIP_RETURN_IF_ERROR(CannotStart(CheckBatchesFit(in_use_.at(name), choice, *surveys)));
-      SLIP_RETURN_IF_ERROR(CannotStart(CheckCheckpointsFit(choice)));
+      SLIP_RETURN_IF_ERROR(RefuseEarlierHoles(choice));
+      SLIP_RETURN_IF_ERROR(CannotStart(CheckAppendedRecords(in_use_.at(name), choice, *surveys, backup_.warn)));
     }
     return absl::OkStatus();
   }
@@ -291,17 +254,28 @@ class ClusterAppendRun {
     return offsets.Without(RecordSet(OffsetRange{restore->second.first, restore->second.next.target}));
   }
 
-  // Timestamps prove nothing, since producers may choose them. So this never refuses.
-  asio::awaitable<void> WarnOfUnnotedCopies(const AppendChoice& choice, const RecordSurveys& surveys) {
+  // Refuses if the topic has one of the records. Their timestamps alone prove nothing, and only cause a warning.
+  asio::awaitable<absl::Status> CheckUnnotedCopies(const AppendChoice& choice, const AppendOfRestorePoint& append) {
     std::vector<CopySearch> searches;
     for (const auto& [to, checkpoint] : choice.checkpoints) {
       if (!IsNewAppend(checkpoint) || checkpoint.append->records.count == 0) continue;
-      const RecordSurvey& survey = surveys.at({checkpoint.source_topic, to.partition});
+      const RecordSurvey& survey = append.surveys.at({checkpoint.source_topic, to.partition});
       searches.push_back({to, FindUnnotedOffsets(to, choice), survey.oldest, survey.newest,
-                          std::max(survey.bytes, kCopySearchBytesMin)});
+                          std::max(survey.bytes, kCopySearchBytesMin), choice.is_same_topic});
     }
     const auto search = [&](size_t i) { return SearchForCopy(target_.uncommitted_reader(), searches[i]); };
     const std::vector<absl::Status> results = co_await AskEachIndex(io_, searches.size(), kAppendsReadAtOnce, search);
+
+    const bool may_duplicate = request_.from_offset && request_.to_offset;
+    if (!may_duplicate)
+      SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(
+          RefuseFoundCopies(*backup_.store, append.planned->plan, append.ledger, choice.checkpoints, searches),
+          ExitCode::kCannotStart));
+    WarnOfUnnotedCopies(searches, results);
+    co_return absl::OkStatus();
+  }
+
+  void WarnOfUnnotedCopies(const std::vector<CopySearch>& searches, const std::vector<absl::Status>& results) const {
     bool has_failed = false;
     for (size_t i = 0; i < searches.size(); ++i) {
       const TopicPartition& to = searches[i].partition;
@@ -319,17 +293,13 @@ class ClusterAppendRun {
     }
   }
 
-  absl::Status CheckRecords(const TopicInUse& topic, const AppendChoice& choice) const {
+  absl::Status RefuseEarlierHoles(const AppendChoice& choice) const {
     for (const auto& [to, checkpoint] : choice.checkpoints) {
       if (checkpoint.has_hole && !request_.accepts_gaps)
         return WithExitCode(
             absl::DataLossError(absl::StrCat(
                 to.ToString(), " lacks records that an earlier run has passed; add --accept-gaps to continue")),
             ExitCode::kDivergence);
-      if (checkpoint.step != RestoreStep::kWriting) continue;
-      SLIP_RETURN_IF_ERROR(
-          CannotStart(topic.CheckKeeps(to.partition, checkpoint.append->records, IsNewAppend(checkpoint))));
-      SLIP_RETURN_IF_ERROR(CannotStart(topic.CheckAccepts(checkpoint.append->records)));
     }
     return absl::OkStatus();
   }
@@ -359,11 +329,10 @@ class ClusterAppendRun {
     SLIP_CO_RETURN_IF_ERROR(absl::IsAlreadyExists(written) ? CannotStart(written) : written);
     const ClusterRestoreTotals totals = append.Totals();
     absl::Status result = FailureOfPartitions(
-        totals,
-        absl::StrCat(
-            "restore under another name with --topic-prefix, without --append. Or delete the topic's offsets in group ",
-            kAppendCheckpointsGroup,
-            "; the next append then duplicates what earlier ones wrote, unless you give a range"));
+        totals, absl::StrCat("restore under another name with --topic-prefix, without --append",
+                             AtFlagForRestore(of_restore_point.topics.begin()->second),
+                             ". Or delete the topic's offsets in group ", kAppendCheckpointsGroup,
+                             ", and give the next append a range without the records that the topic has got"));
     RestoreOutcome outcome = RestoreOutcome::kPartial;
     if (result.ok()) {
       const absl::Status audited = co_await append.Audit();

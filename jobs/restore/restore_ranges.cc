@@ -17,6 +17,7 @@ namespace slipstream {
 namespace {
 
 constexpr int64_t kRangeClockLeadMs = 5 * 60'000;  // of a producer's clock over the store's
+constexpr size_t kFirstRangesOfSearch = 64;        // most searches for a time end within them
 
 // A backup has no index of timestamps. But the records of an earlier restore point were written before its time.
 absl::StatusOr<PartitionRanges> SkipRestorePointsBefore(Timestamp time, const OpenedBackup& backup,
@@ -24,13 +25,16 @@ absl::StatusOr<PartitionRanges> SkipRestorePointsBefore(Timestamp time, const Op
   const Timestamp before{std::min(time.value - kRangeClockLeadMs, summary.time.value)};
   const RestorePointSummary* const found = RestorePointAt(backup.history.restore_points, before, TimeOf(*backup.store));
   if (found == nullptr) return ranges;
-  SLIP_ASSIGN_OR_RETURN(const RestorePoint earlier, ReadRestorePoint(backup.catalog, *found));
-  SLIP_ASSIGN_OR_RETURN(const RestorePoint restore_point, ReadRestorePoint(backup.catalog, summary));
+  const auto read = backup.Read(*found);
+  if (absl::IsDataLoss(read.status())) return ranges;  // the search only takes longer
+  SLIP_RETURN_IF_ERROR(read.status());
+  const RestorePoint& earlier = **read;
+  SLIP_ASSIGN_OR_RETURN(const auto restore_point, backup.Read(summary));
   for (auto& [name, range] : ranges) {
     const auto then = earlier.marks.find(name);
     if (then == earlier.marks.end()) continue;
     const Offset end =
-        std::min(then->second.end, restore_point.marks.at(name).lineage.EndOf(then->second.lineage.branch));
+        std::min(then->second.end, restore_point->marks.at(name).lineage.EndOf(then->second.lineage.branch));
     range.from = std::clamp(end, range.from, range.to);
   }
   return ranges;
@@ -39,11 +43,22 @@ absl::StatusOr<PartitionRanges> SkipRestorePointsBefore(Timestamp time, const Op
 absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindTimeInRanges(Timestamp time, const OpenedBackup& backup,
                                                                        const RestorePointSummary& summary,
                                                                        const PartitionRanges& ranges) {
-  SLIP_ASSIGN_OR_RETURN(
-      const PartitionRanges searched,
-      WithBackupExitCode(SkipRestorePointsBefore(time, backup, summary, ranges), ExitCode::kCannotStart));
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, summary, searched));
-  return WithBackupExitCode(FindPlacesOfTime(*backup.store, plan, time), ExitCode::kCannotStart);
+  std::map<TopicPartition, PlaceOfTime> places;
+  if (ranges.empty()) return places;
+  SLIP_ASSIGN_OR_RETURN(PartitionRanges searched, SkipRestorePointsBefore(time, backup, summary, ranges));
+  for (PlanScope scope = PlanScope::kFirstRecords; !searched.empty(); scope = PlanScope::kRecords) {
+    SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, summary, searched, scope));
+    SLIP_ASSIGN_OR_RETURN(const auto found,
+                          WithBackupExitCode(FindPlacesOfTime(*backup.store, plan, time), ExitCode::kCannotStart));
+    searched.clear();
+    for (const auto& [name, place] : found) {
+      places[name] = place;
+      const PlannedPartition& partition = plan.partitions.at(name);
+      const bool is_partial = scope == PlanScope::kFirstRecords && partition.ranges.size() == kFirstRangesOfSearch;
+      if (is_partial && place.found == partition.mark.end) searched[name] = {place.after_earlier, ranges.at(name).to};
+    }
+  }
+  return places;
 }
 
 }  // namespace
@@ -87,7 +102,8 @@ absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const 
 }
 
 absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const RestorePointSummary& summary,
-                                                 PartitionRanges ranges, const RestoreRequest& request) {
+                                                 PartitionRanges ranges, const RestoreRequest& request,
+                                                 const WarningSink& warn) {
   if (!request.from_time.empty()) {
     SLIP_ASSIGN_OR_RETURN(const Timestamp from, ParseRangeTime(request.from_time));
     SLIP_ASSIGN_OR_RETURN(ranges, LimitFromTime(backup, summary, std::move(ranges), from));
@@ -100,32 +116,39 @@ absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, con
     const Offset last_earlier = std::min(place.last_earlier, range.to + -1);
     range.to = std::clamp(place.found, range.from, range.to);
     if (last_earlier > place.found)
-      backup.warn(absl::StrCat(name.ToString(), ": --to-time ends before offset ", range.to.value,
-                               ", but later records have earlier timestamps; --to-offset ", last_earlier.value + 1,
-                               " would include those next to it"));
+      warn(absl::StrCat(name.ToString(), ": --to-time ends before offset ", range.to.value,
+                        ", but later records have earlier timestamps; --to-offset ", last_earlier.value + 1,
+                        " would include those next to it"));
   }
   return ranges;
 }
 
 absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const RestorePointSummary& summary,
-                                       const PartitionRanges& ranges) {
-  SLIP_ASSIGN_OR_RETURN(RestorePoint restore_point,
-                        WithBackupExitCode(ReadRestorePoint(backup.catalog, summary), ExitCode::kCannotStart));
+                                       const PartitionRanges& ranges, PlanScope scope) {
+  SLIP_ASSIGN_OR_RETURN(const auto whole, backup.Read(summary));
+  RestorePoint restore_point;
+  restore_point.summary = whole->summary;
+  if (scope == PlanScope::kRestore) {
+    restore_point.source.groups = whole->source.groups;
+    for (const auto& [name, mark] : whole->marks)
+      if (IsInternalTopic(name.topic)) restore_point.marks[name] = mark;
+  }
+
   std::vector<TopicPartition> lowered;
-  for (auto& [name, mark] : restore_point.marks) {
-    const auto found = ranges.find(name);
-    if (found == ranges.end()) continue;
-    const OffsetRange& range = found->second;
+  for (const auto& [name, range] : ranges) {
+    if (!whole->marks.contains(name)) continue;
+    if (const auto topic = whole->source.topics.find(name.topic); topic != whole->source.topics.end())
+      restore_point.source.topics.insert(*topic);
+    PartitionMark& mark = restore_point.marks[name] = whole->marks.at(name);
     const Offset start = range.from < range.to ? std::min(range.from, mark.end) : mark.end;
     if (start < mark.start) lowered.push_back(name);
     mark.start = start;
     std::erase_if(mark.gaps, [start](const OffsetRange& gap) { return gap.to <= start; });
     mark.end_is_unknown &= range.to >= mark.end;
   }
-  const auto is_chosen = [&](const TopicPartition& each) -> absl::StatusOr<bool> { return ranges.contains(each); };
-  SLIP_ASSIGN_OR_RETURN(
-      RestorePlan plan,
-      WithBackupExitCode(PlanRestore(backup.catalog, std::move(restore_point), is_chosen), ExitCode::kCannotStart));
+
+  const size_t ranges_max = scope == PlanScope::kFirstRecords ? kFirstRangesOfSearch : SIZE_MAX;
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.PlanMarks(std::move(restore_point), ranges_max));
   // A mark does not list the gaps below its start, so a hole there is no sign of a lost entry.
   for (const TopicPartition& name : lowered) plan.partitions.at(name).lacks_ranges = false;
   return plan;

@@ -3,6 +3,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <cstdint>
 #include <string>
 
 #include "jobs/opened_backup.h"
@@ -22,14 +23,20 @@ std::string RangeFlagsOf(const RestoreRequest& request);
 OffsetRange LimitByOffsetFlags(OffsetRange range, const RestoreRequest& request);
 // Downloads the records around each time.
 absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const RestorePointSummary& summary,
-                                                 PartitionRanges ranges, const RestoreRequest& request);
+                                                 PartitionRanges ranges, const RestoreRequest& request,
+                                                 const WarningSink& warn);
 absl::StatusOr<PartitionRanges> LimitFromTime(const OpenedBackup& backup, const RestorePointSummary& summary,
                                               PartitionRanges ranges, Timestamp time);
 
+enum class PlanScope : uint8_t {
+  kRestore,
+  kRecords,       // without groups and Kafka's internal topics
+  kFirstRecords,  // the same, and it may have only the first ranges of each partition
+};
 // Plans these partitions from the starts of their ranges, which may lie below those of the restore point. The plan has
 // the records after a range too, because they decide how its transactions end.
 absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const RestorePointSummary& summary,
-                                       const PartitionRanges& ranges);
+                                       const PartitionRanges& ranges, PlanScope scope = PlanScope::kRestore);
 
 // Returns the warning of a write that leaves out an UnendedTransaction.
 std::string DescribeUnendedTransaction(const TopicPartition& partition, Offset first);

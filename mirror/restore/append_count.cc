@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "fetcher/client/committed_batches.h"
+#include "fetcher/client/fetched_batches.h"
 #include "log/async_event.h"
 #include "log/status.h"
 #include "log/trouble.h"
@@ -20,6 +21,7 @@ constexpr std::chrono::milliseconds kPauseForFollowers{20};
 constexpr int kPausesForFollowersMax = 100;
 // Producers retry, and their clocks differ. So new records may be a little older than the last lost ones.
 constexpr int64_t kTimestampOverlapMs = 60'000;
+constexpr size_t kCopySamplesMax = 1024;
 
 using VisitTargetBatch = std::function<absl::Status(const RecordBatchView&)>;
 
@@ -61,6 +63,21 @@ asio::awaitable<absl::Status> ReadTargetBatches(PartitionReader& reader, TopicPa
     }
   }
   co_return absl::OkStatus();
+}
+
+absl::Status SampleIfOld(const RecordBatchView& batch, CopySearch& search) {
+  const Timestamp time = batch.RecordTimestamp(0);
+  if (batch.is_control() || time < search.oldest || time > search.newest) return absl::OkStatus();
+  const int64_t overlap_ms = std::min(kTimestampOverlapMs, (search.newest.value - search.oldest.value) / 2);
+  const bool may_be_new = time.value > search.newest.value - overlap_ms;
+  if (!may_be_new && !search.found) search.found = batch.base_offset();
+
+  // A producer may repeat a record, and a transaction may be aborted. No restore writes transactions.
+  if ((may_be_new && search.has_successors) || batch.is_transactional()) return absl::OkStatus();
+  std::vector<std::byte> storage;
+  return ForEachRecord(batch, batch.base_offset(), storage, [&](const Record& record) {
+    if (record.offset == batch.base_offset()) search.samples.try_emplace(RecordFingerprint::Of(record), record.offset);
+  });
 }
 
 }  // namespace
@@ -144,8 +161,6 @@ asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartit
 }
 
 asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch& search) {
-  const int64_t overlap_ms = std::min(kTimestampOverlapMs, (search.newest.value - search.oldest.value) / 2);
-  const Timestamp newest{search.newest.value - overlap_ms};
   int64_t bytes = 0;
   for (const RecordSet::Piece& piece : search.offsets.pieces()) {
     CommittedBatches batches(reader, search.partition, piece.offsets.from, kFirstReadBytes);
@@ -157,11 +172,8 @@ asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch&
       SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
       if (batch == nullptr) break;
       const RecordBatchView& view = batch->view;
-      const Timestamp time = view.RecordTimestamp(0);
-      if (!view.is_control() && view.base_offset() >= next && time >= search.oldest && time <= newest) {
-        search.found = view.base_offset();
-        co_return absl::OkStatus();
-      }
+      if (view.base_offset() >= next) SLIP_CO_RETURN_IF_ERROR(SampleIfOld(view, search));
+      if (search.found && search.samples.size() >= kCopySamplesMax) co_return absl::OkStatus();
       next = view.next_offset();
       bytes += std::ssize(view.bytes());
     }

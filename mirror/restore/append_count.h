@@ -1,12 +1,14 @@
 // Counts the records of an append at the target, where they lie between those of other producers.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/status/status.h>
 
 #include <cstdint>
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "fetcher/client/same_topic.h"
 #include "mirror/notes/restore_checkpoint.h"
 
@@ -41,10 +43,14 @@ asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartit
 // Copies keep their timestamps. So those whose checkpoints are gone show as records as old as the ones to append.
 struct CopySearch {
   TopicPartition partition;
-  RecordSet offsets;                           // where to search
-  Timestamp oldest, newest;                    // of the records to append
-  int64_t bytes_max = 0;                       // to read
-  std::optional<Offset> found = std::nullopt;  // the result: where the first such batch begins
+  RecordSet offsets;            // where to search
+  Timestamp oldest, newest;     // of the records to append
+  int64_t bytes_max = 0;        // to read
+  bool has_successors = false;  // the topic may still have the records that followed them
+
+  // The result.
+  std::optional<Offset> found = std::nullopt;                   // where the first such batch begins
+  absl::flat_hash_map<RecordFingerprint, Offset> samples = {};  // the first records of such batches
 };
 // Reads uncommitted records. kResourceExhausted: it has read `bytes_max`, and more are left.
 asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch& search);

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <optional>
@@ -36,10 +37,12 @@ absl::Status RefuseBySetting(const TopicInUse& topic, const std::string& setting
 
 absl::Status CheckAgeInUse(const TopicInUse& topic, const std::string& setting, int64_t age_ms) {
   if (LimitInUse(topic, setting) >= age_ms) return absl::OkStatus();
-  return RefuseBySetting(topic, setting,
-                         absl::StrCat("and would ", LimitsRetention(setting) ? "remove" : "refuse",
-                                      " records that are up to ", (age_ms - 1) / kMsOfHour + 1,
-                                      " h old; raise it well above ", age_ms, ", or leave them out with --from-time"));
+  return RefuseBySetting(
+      topic, setting,
+      absl::StrCat(
+          "and would ", LimitsRetention(setting) ? "remove" : "refuse", " records that are up to ",
+          (age_ms - 1) / kMsOfHour + 1, " h old; raise it well above ", age_ms,
+          LimitsRetention(setting) ? ", or begin at a later record with --from-time" : " until they are appended"));
 }
 
 // Leaves out those that the target does not show to this client.
@@ -133,6 +136,15 @@ absl::Status TopicInUse::CheckKeeps(int32_t partition, const AppendedRecords& re
   return RefuseBySetting(*this, "retention.bytes",
                          absl::StrCat("and partition ", partition, " would have ", bytes,
                                       " bytes, so it would delete records; raise it, or choose a smaller range"));
+}
+
+std::optional<std::string> TopicInUse::ExplainEarlyDeletion(int64_t age_ms) const {
+  const int64_t limit_ms = LimitInUse(*this, "retention.ms");
+  const std::chrono::milliseconds left(limit_ms - age_ms);
+  if (left.count() >= std::min(limit_ms / 10, 24 * kMsOfHour)) return std::nullopt;
+  return absl::StrCat("topic ", name, " of the target has retention.ms=", limit_ms,
+                      ", and may delete the first appended records within ", left / std::chrono::minutes(1) + 1,
+                      " min; raise it to keep them");
 }
 
 asio::awaitable<absl::StatusOr<TopicsInUse>> LookAtTopicsInUse(RestoreTarget& target, std::vector<std::string> names) {

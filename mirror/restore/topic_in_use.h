@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ struct TopicInUse {
   absl::Status CheckAccepts(const AppendedRecords& records) const;
   // Refuses if its retention would remove them. `are_new`: the partition has none of them yet.
   absl::Status CheckKeeps(int32_t partition, const AppendedRecords& records, bool are_new) const;
+
+  // Returns a warning if records of this age are in the last tenth of its retention, and in the last day.
+  std::optional<std::string> ExplainEarlyDeletion(int64_t age_ms) const;
 };
 
 // Returns those of the topics that the target has, by their names. Waits for a target that does not respond.

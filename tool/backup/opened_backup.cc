@@ -115,9 +115,9 @@ bool NamesBackup(const std::string& location) {
          std::filesystem::exists(std::filesystem::path(location) / kBackupFile, error);
 }
 
-absl::StatusOr<OpenedBackup> OpenBackup(const BackupSettings& settings) {
+absl::StatusOr<OpenedBackup> OpenBackup(const BackupSettings& settings, TopicChooser indexed) {
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
-  return OpenedBackup::Open(std::move(store), PrintTrouble);
+  return OpenedBackup::Open(std::move(store), PrintTrouble, std::move(indexed));
 }
 
 absl::Status ReportBackupAge(const OpenedBackup& backup, const std::string& age_max, bool is_json) {

@@ -29,7 +29,8 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& s
 // Returns true for an s3:// location, and for a directory with a backup.
 bool NamesBackup(const std::string& location);
 
-absl::StatusOr<OpenedBackup> OpenBackup(const BackupSettings& settings);  // it prints its warnings
+// The result prints its warnings. `indexed`: as for OpenedBackup::Open.
+absl::StatusOr<OpenedBackup> OpenBackup(const BackupSettings& settings, TopicChooser indexed = nullptr);
 
 // Prints the backup's age, unless the format is JSON. Fails if it is above `age_max`, the text of --max-age.
 absl::Status ReportBackupAge(const OpenedBackup& backup, const std::string& age_max, bool is_json);

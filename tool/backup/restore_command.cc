@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "jobs/exit_code.h"
+#include "jobs/restore/planned_restore.h"
 #include "jobs/restore/restore_ranges.h"
 #include "jobs/restore/restore_to_cluster.h"
 #include "jobs/restore/restore_to_log_dir.h"
@@ -97,7 +98,8 @@ absl::Status RunClusterRestore(const RestoreFlags& flags) {
   SLIP_RETURN_IF_ERROR(ParsePatternFlag("--group", flags.groups).status());
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run));
-  SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(settings));
+  SLIP_ASSIGN_OR_RETURN(TopicChooser indexed, TopicsToIndex(flags));
+  SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(settings, std::move(indexed)));
 
   const SignalThread signals = EndOnSignal();  // the next run resumes, as after a kill
   RestorePrinter printer(flags, backup);

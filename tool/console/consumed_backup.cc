@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "backup/read/coordinator_state.h"
 #include "backup/restore_point_source.h"
 #include "backup/topic_history.h"
 #include "jobs/exit_code.h"
 #include "jobs/restore/planned_restore.h"
+#include "jobs/restore/record_choice.h"
+#include "jobs/restore/restore_ranges.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
 #include "tool/output/print.h"
@@ -18,24 +21,51 @@
 namespace slipstream {
 namespace {
 
-// A producer's clock may be this far ahead of the store's.
-constexpr int64_t kProducerClockLeadMs = 5 * 60'000;
 constexpr int32_t kBackupResponseBytes = 1 << 20, kBackupResponseWaitMs = 100;
 
-// A backup has no index of timestamps. But the records of an earlier restore point were written before its time.
-absl::Status SkipRecordsBefore(Timestamp time, const std::string& name, BackedUpTopic& topic) {
-  const Timestamp before{std::min(time.value - kProducerClockLeadMs, topic.plan.summary.time.value)};
-  const RestorePointSummary* const summary =
-      RestorePointAt(topic.backup.history.restore_points, before, TimeOf(*topic.backup.store));
-  if (summary == nullptr) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const RestorePoint earlier, ReadRestorePoint(topic.backup.catalog, *summary));
-  for (auto& [number, start] : topic.starts) {
-    const auto then = earlier.marks.find({name, number});
-    if (then == earlier.marks.end()) continue;
-    const Lineage& lineage = topic.plan.partitions.at(then->first).mark.lineage;
-    start = std::max(start, std::min(then->second.end, lineage.EndOf(then->second.lineage.branch)));
+// Returns the offsets that the restore point has of the wanted partitions.
+absl::StatusOr<PartitionRanges> FindConsumedPartitions(const OpenedBackup& backup, const RestorePointSummary& summary,
+                                                       const ConsumeReaderConfig& config) {
+  backup.WarnIfMarked(summary);
+  SLIP_ASSIGN_OR_RETURN(const auto restore_point, backup.Read(summary));
+  PartitionRanges ranges;
+  for (const auto& [name, mark] : MarksOfTopic(*restore_point, config.topic))
+    if (!IsInternalTopic(name.topic) && name.partition == config.partition.value_or(name.partition))
+      ranges[name] = {mark.start, mark.end};
+
+  const std::map<std::string, BackupEvent> deleted = FindDeletedTopics(backup.history, summary.entry);
+  if (const auto deletion = deleted.find(config.topic); deletion != deleted.end())
+    WarnOfDeletedTopic(backup, summary, config.topic, deletion->second, !ranges.empty());
+  if (!ranges.empty()) return ranges;
+  return CannotStart(absl::NotFoundError(absl::StrCat(
+      "at ", FormatPointInTime(summary.time), " the backup has no ",
+      config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ", config.topic,
+      "; `slipstream backup list` shows its topics, and --at chooses an earlier restore point")));
+}
+
+// Chooses the records as a restore with the same start does.
+absl::StatusOr<PartitionRanges> ChooseConsumedRecords(const OpenedBackup& backup, const RestorePointSummary& summary,
+                                                      const std::string& at, const ConsumeReaderConfig& config,
+                                                      PartitionRanges whole) {
+  RestoreRequest request;
+  request.at = at;
+  if (config.offset) {
+    request.from_offset = config.offset->value;
+  } else if (config.start >= Timestamp{0}) {
+    request.from_time = FormatPointInTime(config.start, absl::UTCTimeZone());
+  } else {
+    if (config.start == kLatestTimestamp)
+      for (auto& [name, range] : whole) range.from = range.to;
+    return whole;
   }
-  return absl::OkStatus();
+
+  std::vector<TopicPartition> partitions;
+  for (const auto& [name, range] : whole) partitions.push_back(name);
+  SLIP_ASSIGN_OR_RETURN(RecordChoice choice, ChooseRecords(backup, summary, partitions, request));
+  if (config.stops_at_gap && !choice.shortfalls.empty()) return StopAtGap(choice.shortfalls.front());
+  for (const std::string& sentence : choice.remarks) backup.warn(sentence);
+  for (const std::string& sentence : choice.shortfalls) backup.warn(sentence);
+  return std::move(choice.ranges);
 }
 
 class ConsumedBackup final : public ConsumedRecords {
@@ -106,26 +136,21 @@ class ConsumedBackup final : public ConsumedRecords {
 absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, const std::string& at,
                                                   const ConsumeReaderConfig& config) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
-  SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenBackup(settings));
-  const auto is_wanted = [&](const TopicPartition& each) {
-    return each.topic == config.topic && each.partition == config.partition.value_or(each.partition);
-  };
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, is_wanted));
-  const std::map<std::string, BackupEvent> deleted = FindDeletedTopics(backup.history, plan.summary.entry);
-  if (const auto deletion = deleted.find(config.topic); deletion != deleted.end())
-    WarnOfDeletedTopic(backup, plan.summary, config.topic, deletion->second, !plan.source.topics.empty());
-  if (plan.source.topics.empty())
-    return CannotStart(absl::NotFoundError(absl::StrCat(
-        "at ", FormatPointInTime(plan.summary.time), " the backup has no ",
-        config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ", config.topic,
-        "; `slipstream backup list` shows its topics, and --at chooses an earlier restore point")));
+  const auto is_wanted = [wanted = config.topic](const std::string& name) { return name == wanted; };
+  SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenBackup(settings, is_wanted));
+  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const summary, backup.Require(at));
+  SLIP_ASSIGN_OR_RETURN(PartitionRanges planned, FindConsumedPartitions(backup, *summary, config));
+  SLIP_ASSIGN_OR_RETURN(const PartitionRanges chosen, ChooseConsumedRecords(backup, *summary, at, config, planned));
+
+  for (auto& [name, range] : planned) range.from = std::min(range.from, chosen.at(name).from);
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRanges(backup, *summary, planned));
+  backup.index.reset();
   SLIP_ASSIGN_OR_RETURN(TransactionLedger ledger,
                         WithBackupExitCode(ReadLedger(*backup.store, plan), ExitCode::kCannotStart));
   BackedUpTopic topic{std::move(backup), std::move(plan), std::move(ledger), {}};
-  for (const auto& [name, partition] : topic.plan.partitions) {
-    if (!is_wanted(name)) continue;
-    const PartitionMark& mark = partition.mark;
-    const Offset start = config.offset.value_or(config.start == kLatestTimestamp ? mark.end : mark.start);
+  for (const auto& [name, range] : chosen) {
+    const PartitionMark& mark = topic.plan.partitions.at(name).mark;
+    const Offset start = config.offset.value_or(range.from);
     std::vector<std::string> lacking;
     if (start < mark.start || start > mark.end)
       lacking.push_back(absl::StrCat(name.ToString(), " has no offset ", start.value, ": it starts at ",
@@ -139,9 +164,6 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
     for (const std::string& line : lacking) PrintTrouble(line);
     topic.starts[name.partition] = std::max(start, mark.start);
   }
-  if (config.start >= Timestamp{0})
-    SLIP_RETURN_IF_ERROR(
-        WithBackupExitCode(SkipRecordsBefore(config.start, config.topic, topic), ExitCode::kCannotStart));
   return topic;
 }
 

@@ -15,17 +15,6 @@
 namespace slipstream {
 namespace {
 
-// After a new copy or a truncation a restore point may not know the branches of older records.
-bool KnowsRecordsOf(const TopicAtRestorePoint& newer, const TopicAtRestorePoint& older) {
-  return std::ranges::all_of(older.marks, [&](const auto& each) {
-    const Lineage& lineage = each.second.lineage;
-    const BranchId oldest = lineage.ancestors.empty() ? lineage.branch : lineage.ancestors.front().branch;
-    const auto found = newer.marks.find(each.first);
-    return found != newer.marks.end() &&
-           (found->second.start <= each.second.start || found->second.lineage.EndOf(oldest) >= Offset{0});
-  });
-}
-
 class AppendChooser {
  public:
   AppendChooser(const AppendRequest& request, const EarlierWrites& earlier, StoredCheckpoints& stored_checkpoints)
@@ -81,7 +70,7 @@ class AppendChooser {
     // "2h ago" would choose another restore point now.
     if (earlier_.noted != nullptr && !restore_.at.empty()) return SearchLife(NotedSpan().restore_point);
     const RestorePointSummary* const at = request_.backup.Choose(restore_.at);
-    if (at == nullptr) return request_.backup.Plan(restore_.at, AnyPartition).status();  // which says why
+    if (at == nullptr) return request_.backup.Require(restore_.at).status();
     SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
                           request_.restore_points.FindLastWith(request_.topic, request_.IndexOf(at) + 1));
     if (!last || (!restore_.at.empty() && *last != request_.IndexOf(at))) {
@@ -120,18 +109,13 @@ class AppendChooser {
     return absl::FailedPreconditionError(absl::StrCat(
         "it is not known which records topic ", request_.in_use.name,
         " lacks: it has another name or cluster than in the backup, has no id, or was restored. Choose them with "
-        "--from-time and --to-time; --from-offset 0 takes all, and duplicates those that it has"));
+        "--from-time and --to-time; --from-offset 0 takes all"));
   }
 
   // A range reaches back through the whole life. Without one, the records begin with the last accident.
   absl::Status ReachBack(AppendSpan& span) {
-    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(span.restore_point));
-    const auto is_out_of_reach = [&](const TopicAtRestorePoint* each) {
-      return each == nullptr || each->described.id != newest->described.id || !KnowsRecordsOf(*newest, *each);
-    };
-    SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> before,
-                          request_.restore_points.FindLast(request_.topic, span.since, is_out_of_reach));
-    span.first = before ? *before + 1 : 0;
+    SLIP_ASSIGN_OR_RETURN(span.first,
+                          request_.restore_points.FindFirstInReach(request_.topic, span.restore_point, span.since));
     if (has_range_) {
       span.since = *span.first;
       return absl::OkStatus();
@@ -167,7 +151,7 @@ class AppendChooser {
     }
     if (!ranges.empty()) {
       SLIP_ASSIGN_OR_RETURN(ranges, LimitByTimeFlags(request_.backup, request_.SummaryOf(span.restore_point),
-                                                     std::move(ranges), restore_));
+                                                     std::move(ranges), restore_, request_.backup.warn));
     }
     ranges.merge(kept);
     for (const auto& [name, range] : ranges) found.records[name] = found.records[name].Within(range);

@@ -68,7 +68,8 @@ absl::StatusOr<RecordSets> AppendRequest::FindStoredOffsets(size_t restore_point
   SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, At(restore_point));
   PartitionRanges ranges;
   for (const auto& [number, mark] : newest->marks) ranges[{topic, number}] = {LogStartAt(*oldest, number), mark.end};
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, SummaryOf(restore_point), ranges));
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan,
+                        PlanRanges(backup, SummaryOf(restore_point), ranges, PlanScope::kRecords));
   RecordSets stored;
   for (const auto& [name, range] : ranges) {
     RecordSet& records = stored[name] = RecordSet(range);

@@ -53,9 +53,4 @@ struct AppendRequest {
   absl::StatusOr<RecordSets> FindStoredOffsets(size_t restore_point) const;
 };
 
-// Returns 0 for a partition that was added later.
-inline Offset LogStartAt(const TopicAtRestorePoint& then, int32_t partition) {
-  return then.marks.contains(partition) ? then.marks.at(partition).start : Offset{0};
-}
-
 }  // namespace slipstream

@@ -60,7 +60,7 @@ class AccidentFinder {
       if (kept != all) kept_from_ = time;
     }
     if (limits.bytes) {
-      SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(request_.backup, newest, all));
+      SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(request_.backup, newest, all, PlanScope::kRecords));
       for (auto& [name, range] : kept) {
         const RangeList& stored = plan.partitions.at(name).ranges;
         uint64_t bytes = stored.bytes();

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "jobs/restore/restore_order_of.h"
+#include "jobs/restore/restore_ranges.h"
 #include "jobs/restore/restore_to_log_dir.h"
 #include "tests/jobs/restore/scripted_backup.h"
 #include "throttle/byte_rate_limit.h"
@@ -36,6 +37,47 @@ TEST_F(PlannedRestoreTest, RefusesToRestoreNothing) {
   EXPECT_EQ(CodeOf({.exclude = {"orders"}}), ExitCode::kCannotStart);
   EXPECT_EQ(CodeOf({.partitions = {1}}), ExitCode::kCannotStart);
   EXPECT_EQ(CodeOf({.from_offset = 30}), ExitCode::kCannotStart);
+}
+
+TEST_F(PlannedRestoreTest, ABegunRestoreKeepsItsRange) {
+  script_.AddRestorePoint(25);
+  const RestoreRequest request{.from_offset = 5};
+  EXPECT_EQ(Plan(request).value().ranges.at(ScriptedBackup::Orders()).from, Offset{5});
+  const PartitionRanges noted = {{ScriptedBackup::Orders(), {Offset{25}, Offset{40}}}};
+  EXPECT_EQ(PlannedRestore::Make(*backup_, request, events_, backup_->Choose(""), noted).value().ranges, noted);
+}
+
+TEST_F(PlannedRestoreTest, TheIndexGivesThePlansOfTheCatalog) {
+  script_.Truncate();
+  script_.AddRestorePoint(5);
+  script_.AddRestorePoint(25);
+  script_.CreateTopicAgain();
+  script_.AddRestorePoint(0);
+  script_.MissRecords();
+  script_.AddRestorePoint(0);
+  const auto describe = [](const RestorePlan& plan) {
+    const PlannedPartition& partition = plan.partitions.at(ScriptedBackup::Orders());
+    std::string text = absl::StrCat(plan.requests, " requests, ", partition.mark.gaps.size(), " gaps");
+    for (auto each = partition.ranges.From(size_t{0}); !each.at_end(); each.Advance())
+      absl::StrAppend(&text, ", ", each.range().from.value, " to ", each.range().end.value, " in ",
+                      plan.objects[each.range().object].name);
+    return text;
+  };
+  const OpenedBackup backup = script_.Open();
+  for (const RestorePointSummary& summary : backup.history.restore_points)
+    EXPECT_EQ(describe(PlanFromIndex(*backup.index, *backup.Read(summary).value(), SIZE_MAX).value()),
+              describe(backup.Plan(summary, AnyPartition).value()));
+}
+
+TEST_F(PlannedRestoreTest, ASearchForATimePassesItsFirstRanges) {
+  for (int hour = 3; hour < 70; ++hour) script_.AddRestorePoint(0);
+  OpenedBackup backup = script_.Open();
+  const RestorePointSummary newest = backup.history.restore_points.back();
+  backup.history.restore_points = {newest};  // so that the search begins at offset 0
+  const PartitionRanges all = {{ScriptedBackup::Orders(), {Offset{0}, Offset{700}}}};
+  for (const int64_t hour : {63, 64, 69})
+    EXPECT_EQ(LimitFromTime(backup, newest, all, ScriptedBackup::TimeAt(hour, 2)).value().begin()->second.from,
+              Offset{10 * hour + 2});
 }
 
 TEST_F(PlannedRestoreTest, AGapMustBeAccepted) {

@@ -32,6 +32,12 @@ class ScriptedBackup {
   void CreateTopicAgain() { tail_ = {.topic_id = Uuid::Random(), .lineage = {tail_.lineage.branch + 1}}; }
   const Uuid& topic_id() const { return tail_.topic_id; }
 
+  // The source has lost its last ten records, and continues on another branch.
+  void Truncate() {
+    tail_.end = tail_.end + -10;
+    tail_.lineage.ancestors.push_back({tail_.lineage.branch++, tail_.end});
+  }
+
   // The source gets ten records that the backup never sees.
   void MissRecords() {
     gaps_.push_back({tail_.end, tail_.end + 10});
@@ -68,7 +74,10 @@ class ScriptedBackup {
   void LoseRecordsOf(int64_t restore_point) { SLIP_CHECK(store_->Delete(ObjectOf(restore_point + 1)).ok()); }
 
   OpenedBackup Open() {
-    return OpenedBackup::Open(OpenStore(), [this](absl::string_view line) { warnings.emplace_back(line); }).value();
+    return OpenedBackup::Open(
+               OpenStore(), [this](absl::string_view line) { warnings.emplace_back(line); },
+               [](const std::string&) { return true; })
+        .value();
   }
 
   std::vector<std::string> warnings;

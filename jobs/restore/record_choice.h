@@ -1,0 +1,30 @@
+// Turns the range of a request into offsets, for `restore` and `consume`, and compares the result with all that the
+// backup has for that range. Errors carry their exit codes.
+//
+// A start without --at reaches into earlier restore points of the same topic. Other requests stay within one.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string>
+#include <vector>
+
+#include "jobs/opened_backup.h"
+#include "jobs/restore/restore_request.h"
+#include "mirror/restore/restore_order.h"
+
+namespace slipstream {
+
+struct RecordChoice {
+  PartitionRanges ranges;
+  // Sentences about records of the range that `ranges` leave out.
+  std::vector<std::string> remarks;     // the request does not reach them, or the backup does not have them
+  std::vector<std::string> shortfalls;  // the request reaches them, but only a restore of its own can read them
+};
+
+// Downloads the records around each time. REQUIRES: the restore point has the partitions.
+absl::StatusOr<RecordChoice> ChooseRecords(const OpenedBackup& backup, const RestorePointSummary& summary,
+                                           const std::vector<TopicPartition>& partitions,
+                                           const RestoreRequest& request);
+
+}  // namespace slipstream
