@@ -1,5 +1,5 @@
 # Packages: scripts/build release packages writes them to build/release/packages
-#   slipstream         program, man pages, completion for bash, systemd units, examples
+#   slipstream         program, man pages, completion for three shells, systemd units, examples
 #   libslipstream1     the shared library, for programs that use the C interface
 #   libslipstream-dev  the other libraries, and headers
 #   a tar with all three, for other systems than Debian
@@ -24,7 +24,7 @@ set(pages ${PROJECT_BINARY_DIR}/pages)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_custom_command(TARGET slipstream POST_BUILD
   COMMAND ${Python3_EXECUTABLE} ${packaging}/pages.py $<TARGET_FILE:slipstream> ${pages} ${CMAKE_CROSSCOMPILING_EMULATOR} VERBATIM)
-set_property(TARGET slipstream APPEND PROPERTY LINK_DEPENDS ${packaging}/pages.py)
+set_property(TARGET slipstream APPEND PROPERTY LINK_DEPENDS ${packaging}/pages.py ${PROJECT_SOURCE_DIR}/docs/reference/exit-codes.md)
 
 foreach(COMMAND follow mirror backup join)
   set(RELOAD "ExecReload=sh -c \"kill -HUP \${MAINPID}\"")  # reads the file again
@@ -36,6 +36,10 @@ foreach(COMMAND follow mirror backup join)
 endforeach()
 install(DIRECTORY ${pages}/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT program FILES_MATCHING PATTERN "*.1.gz")
 install(FILES ${pages}/slipstream DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT program)
+install(FILES ${pages}/slipstream.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT program)
+foreach(folder vendor-completions site-functions)  # below /usr, Debian's zsh reads only the first, and others only the second
+  install(FILES ${pages}/_slipstream DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/${folder} COMPONENT program)
+endforeach()
 install(DIRECTORY ${packaging}/monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/slipstream COMPONENT program)
 install(DIRECTORY ${packaging}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)

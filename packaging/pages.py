@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Writes the man pages and the completion for bash, both made from what the program prints for --help-all.
+"""Writes the man pages and the completion for bash, zsh and fish, all made from what the program prints for --help-all.
 
-usage: pages.py PROGRAM DIRECTORY [EMULATOR...]       writes DIRECTORY/*.1.gz and DIRECTORY/slipstream
+usage: pages.py PROGRAM DIRECTORY [EMULATOR...]       writes *.1.gz, slipstream, _slipstream and slipstream.fish there
 """
 
 import gzip
@@ -11,6 +11,7 @@ import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
+EXIT_CODES = Path(__file__).resolve().parents[1] / "docs/reference/exit-codes.md"
 TEXT_COLUMN = 30  # of the text beside a flag; a longer flag has it on the next line
 # CLI11 writes a default as "=standby" up to version 2.3, and as " [standby] " from 2.4 on.
 FLAG = re.compile(
@@ -105,6 +106,14 @@ def footer_in_page(lines: list[str]) -> list[str]:
     return [line for line, after in zip(page, [*page[1:], ".SH"]) if line != ".PP" or not after.startswith((".SH", ".PP"))]
 
 
+def exit_codes_in_page() -> list[str]:
+    """The manual's table, without its Markdown."""
+    page = [".SH EXIT STATUS"]
+    for code, meaning in re.findall(r"^\| (\d+) \| (.+) \|$", EXIT_CODES.read_text(), re.MULTILINE):
+        page += [".TP", rf"\fB{code}\fR", escape(re.sub(r"\[(.+?)\]\(.+?\)", r"\1", meaning).replace("`", ""))]
+    return page
+
+
 def name_of_page(command: str) -> str:
     return "-".join(["slipstream", *command.split()])
 
@@ -124,7 +133,7 @@ def man_page(text: Help, version: str) -> str:
             else:
                 flag, meaning = name_in_page(entry)
             page += [".TP", flag, escape(meaning)]
-    page += footer_in_page(text.footer)
+    page += footer_in_page(text.footer) + exit_codes_in_page()
     if text.command:
         page += [".SH SEE ALSO", r"\fBslipstream\fR(1)"]
     return "\n".join(page) + "\n"
@@ -137,8 +146,8 @@ def choices(text: str) -> list[str]:
     return [word for word in re.findall(r"(?:^|; )([a-z-]+): ", text) if word != "default"]
 
 
-def completion(texts: list[Help]) -> str:
-    """After a flag that takes a value, but not one of a few words, bash completes names of files."""
+def next_words(texts: list[Help]) -> dict[str, list[str]]:
+    """What may follow "slipstream backup", or "slipstream backup --format". Where nothing fits, the shells complete names of files."""
     words: dict[str, list[str]] = {}
     for text in texts:
         command = f"slipstream {text.command}".strip()
@@ -161,7 +170,11 @@ def completion(texts: list[Help]) -> str:
             if match["value"]:
                 values = next((settings[name] for name in names if name in settings), choices(entry.text))
                 words.update({f"{command} {name}": values for name in names})
-    table = "\n".join(f"  ['{key}']='{' '.join(values)}'" for key, values in words.items())
+    return words
+
+
+def bash_completion(texts: list[Help]) -> str:
+    table = "\n".join(f"  ['{key}']='{' '.join(values)}'" for key, values in next_words(texts).items())
     return f"""\
 # Completion of slipstream for bash, made from its --help-all.
 declare -gA _slipstream_words=(
@@ -182,6 +195,58 @@ complete -o default -F _slipstream slipstream
 """
 
 
+def zsh_completion(texts: list[Help]) -> str:
+    table = "\n".join(f"  '{key}' '{' '.join(values)}'" for key, values in next_words(texts).items())
+    return f"""\
+#compdef slipstream
+# Completion of slipstream for zsh, made from its --help-all.
+local -A table=(
+{table}
+)
+local key=slipstream word longer
+for word in ${{words[2,CURRENT-1]}}; do
+  longer="${{key% config}} $word"  # `config follow` has the flags of `follow`
+  [[ $word != -* ]] && (($+table[$longer])) || break
+  key=$longer
+done
+longer="$key $words[CURRENT-1]"
+[[ $words[CURRENT-1] == -* ]] && (($+table[$longer])) && key=$longer
+
+local -a offered=(${{=table[$key]}})
+compadd -S '' -- ${{(M)offered:#*=}} || compadd -- ${{offered:#*=}} || _files
+"""
+
+
+def fish_completion(texts: list[Help]) -> str:
+    table = "\n".join(f"        case '{key}'\n            echo '{' '.join(values)}'" for key, values in next_words(texts).items())
+    return f"""\
+# Completion of slipstream for fish, made from its --help-all.
+function __slipstream_words
+    switch "$argv"
+{table}
+        case '*'
+            return 1
+    end
+end
+
+# Prints the words that fit, and fails if there is none.
+function __slipstream_offer
+    set -l words (commandline -opc)
+    set -l key slipstream
+    for word in $words[2..]
+        set -l longer (string match -v config $key) $word # `config follow` has the flags of `follow`
+        string match -qv -- '-*' $word; and __slipstream_words $longer >/dev/null; or break
+        set key $longer
+    end
+    string match -q -- '-*' $words[-1]; and __slipstream_words $key $words[-1] >/dev/null; and set -a key $words[-1]
+    set -l begun (commandline -ct)
+    __slipstream_words $key | string split -n ' ' | string match -- "$begun*"
+end
+
+complete -c slipstream -n '__slipstream_offer >/dev/null' -f -a '(__slipstream_offer)'
+"""
+
+
 def main() -> int:
     if len(sys.argv) < 3:
         print((__doc__ or "").strip())
@@ -198,7 +263,8 @@ def main() -> int:
     for text in texts:
         page = man_page(text, version).encode()
         (directory / f"{name_of_page(text.command)}.1.gz").write_bytes(gzip.compress(page, 9, mtime=0))
-    (directory / "slipstream").write_text(completion(texts))
+    for name, completion in (("slipstream", bash_completion), ("_slipstream", zsh_completion), ("slipstream.fish", fish_completion)):
+        (directory / name).write_text(completion(texts))
     return 0
 
 

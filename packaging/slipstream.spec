@@ -33,6 +33,8 @@ cp -a "%{slipstream_root}/usr" "%{buildroot}"
 /usr/lib/slipstream
 /usr/lib/systemd/system/*
 /usr/share/bash-completion/completions/slipstream
+/usr/share/fish/vendor_completions.d/slipstream.fish
+/usr/share/zsh/*/_slipstream
 /usr/share/slipstream
 %doc /usr/share/doc/slipstream
 %doc /usr/share/man/man1/*

@@ -6,6 +6,7 @@ import re
 import subprocess
 
 from tests.packaging.paths import PACKAGING
+from tests.packaging.shells import SHELLS, offered
 from tests.support.program_runs import EXIT_CANNOT_START, ProgramTestCase, program
 
 
@@ -22,16 +23,6 @@ class PackageTest(ProgramTestCase):
         cls.root = cls.work / "root"
         output_of("dpkg-deb", "--extract", cls.package, cls.root)
         cls.commands = re.findall(r"^  ([a-z-]+) {2,}", output_of(program(), "--help").partition("Subcommands:")[2], re.MULTILINE)
-
-    def complete(self, *words):
-        """What bash offers for the last word."""
-        script = """
-            source "$0"
-            COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
-            _slipstream slipstream "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
-            echo "${COMPREPLY[*]}"
-        """
-        return output_of("bash", "-uc", script, self.root / "usr/share/bash-completion/completions/slipstream", "slipstream", *words).split()
 
     def test_it_runs_without_the_libraries_that_few_machines_have(self):
         needed = output_of("dpkg-deb", "--field", self.package, "Depends")
@@ -60,18 +51,19 @@ class PackageTest(ProgramTestCase):
             told = output_of(program(), *command.split(), "--help-all")
             flags = re.findall(r"(?<=^  )--[\w-]+|(?<=,)--[\w.-]+", told, re.MULTILINE)
             self.assertIn("--help", flags)
+            self.assertRegex(page, r"(?s)\.SH EXIT STATUS\n\.TP\n\\fB0\\fR\ndone\n.*\\fB6\\fR\nwrong certificate")
             for flag in flags:
                 self.assertIn(rf"\fB{flag}\fR", page, name)
 
-    def test_bash_completes_commands_flags_and_values(self):
-        self.assertEqual(self.complete("fol"), ["follow"])
-        self.assertEqual(self.complete("mirror", "--sou"), ["--source", "--source-config"])
-        self.assertEqual(self.complete("follow", "--format", ""), ["human", "json"])
-        self.assertEqual(self.complete("mirror", "--on-gap", ""), ["stop", "continue"])
-        self.assertEqual(self.complete("follow", "--property", "gap"), ["gap.policy="])
-        self.assertEqual(self.complete("config", "fol"), ["follow"])
-        self.assertEqual(self.complete("config", "follow", "--property", "gap"), ["gap.policy="])
-        self.assertEqual(self.complete("follow", "--config", ""), [])  # then bash completes the names of files
+    def test_shells_complete_commands_flags_values_and_files(self):
+        (self.work / "only.properties").touch()
+        for line, words in {"fol": "follow", "mirror --source-c": "--source-config", "follow --format ": "human json",
+                            "mirror --on-gap ": "continue stop", "follow --property gap": "gap.policy=", "config fol": "follow",
+                            "config follow --property gap": "gap.policy=", "backup key add east --new": "--new-key-file",
+                            "follow --config only": "only.properties"}.items():
+            for shell in SHELLS:
+                with self.subTest(shell=shell, line=line):
+                    self.assertEqual(offered(shell, self.root / "usr/share", f"slipstream {line}", self.work), words.split())
 
     def test_the_program_takes_the_examples(self):
         """Their brokers are replaced by an address where none is."""

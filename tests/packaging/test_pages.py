@@ -7,7 +7,7 @@ from tests.packaging.paths import PACKAGING
 
 # Loaded by its path, because `packaging` is also the name of a common Python package.
 PAGES = runpy.run_path(str(PACKAGING / "pages.py"))
-Entry, Help, completion, name_in_page = (PAGES[name] for name in ("Entry", "Help", "completion", "name_in_page"))
+Entry, Help, completion, name_in_page = (PAGES[name] for name in ("Entry", "Help", "bash_completion", "name_in_page"))
 
 # What CLI11 2.1 and 2.4 print for the same flag, and what the man page says of it beside its text.
 FLAGS = (
