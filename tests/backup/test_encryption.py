@@ -208,6 +208,61 @@ class EncryptionTest(RestoreTestCase):
         self.assertEqual(self.in_backup("--key-file", new_file), self.records)
         self.assertEqual(before.items() - self.stored().items(), {(old, before[old])})
 
+    def test_a_removed_key_stays_removed_if_its_object_comes_back(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        (old,), saved, new_file = self.objects("keys"), self.stored(), self.key_file_with("the key of a new colleague")
+        new, remove = ("--key-file", new_file), ("backup", "key", "remove", self.location, "--id", old.name)
+        self.assertIn("keys/ again", self.check(EXIT_DONE, "backup", "key", "add", self.location, *self.key, "--new-key-file", new_file).stdout)
+        self.check(EXIT_DONE, *remove, *new)
+        old.write_bytes(saved[old])
+        for command in self.commands():
+            self.assert_refuses_key("was removed", *command, *self.key)
+        self.assertIn(f"{old.name}: removed", self.check(EXIT_DONE, "backup", "key", "list", self.location, *new).stdout)
+        self.assertNotEqual(self.add_key(self.key_file, *new), old)
+        self.assertEqual(self.in_backup(*self.key), self.records)
+        self.check(EXIT_DONE, *remove, *new)
+        self.assertFalse(old.exists())
+
+    def test_each_command_takes_the_key_from_a_pipe(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        for command in (*self.commands(), ("verify", self.location, f"kafka://{self.address}/{TOPIC}", "--complete", "--records")):
+            self.check(EXIT_DONE, *command, prefix=["bash", "-c", 'exec "$@" --key-file <(cat "$0")', str(self.key_file)])
+        self.assert_refuses_key("has a blank", "backup", "list", self.location, "--key-file", self.key_file_with(KEY + " "))
+
+    def test_a_key_in_the_wrong_place_is_not_printed(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        listing, keys = ("backup", "list", self.location), ("backup", "key")
+        for key in ("/3vEjRWeJCrze8SNFZ4k/vN7xI0Vn+Qq83vEjRWeJAb=", "5f3a9c21" * 8):
+            for command in ((*listing, "--key-file", key), (*listing, key), (*listing, "--config", self.key_file_with(key)),
+                            (*keys, "add", self.location, *self.key, "--new-key-file", key), (*keys, "remove", self.location, *self.key, "--id", key)):
+                self.assertNotIn(key[5:20], self.check(EXIT_USAGE, *command).output)
+            self.assertIn("key.file = (hidden)", self.check(EXIT_DONE, "config", "backup", "--key-file", key).stdout)
+        self.assert_one_line(EXIT_USAGE, [str(self.home / "none")], *listing, "--key-file", self.home / "none")
+
+    def test_only_sealed_objects_let_a_prune_delete(self):
+        self.add_day("monday")
+        self.make_key_cheap()
+        self.add_day("tuesday")
+        self.add_day("wednesday")
+        whole, state, prune = self.stored(), self.objects("state")[-1], ("backup", "prune", self.location, *self.key, "--grace", 0, "--keep")
+        for folder, words in (("horizon", "took back"), ("pruned", "ignored 1 object in pruned/")):
+            (mark := self.location / folder / state.name).parent.mkdir(exist_ok=True)
+            for content in (b"", b'{"format": 1, "time": 1}', whole[state]):
+                mark.write_bytes(content)
+                self.assertIn("3 restore points", self.check(EXIT_DONE, "backup", "list", self.location, *self.key).stdout)
+                self.assertIn(words, self.check(EXIT_DONE, *prune, "30d").stdout)
+                self.assertEqual(self.stored(), whole)
+
+        # Damage to a real mark costs nothing, and the next prune repairs it.
+        wait_until(lambda: self.check(EXIT_DONE, *prune, "1s") and mark.exists(), "a prune that deletes", step=0.5)
+        change_byte(mark, 20)
+        self.assertEqual(self.in_backup(*self.key), self.records)
+        self.check(EXIT_DONE, *prune, "30d")
+        self.assertIn(b"time", sealed_backup.content_of(self.location, self.key_file, mark))
+
     def test_a_damaged_spare_key_is_damage_until_it_is_removed(self):
         self.add_day("monday")
         self.make_key_cheap()
@@ -230,7 +285,8 @@ class EncryptionTest(RestoreTestCase):
         new = self.add_key(new_file)
         self.check(EXIT_DONE, "backup", "key", "remove", self.location, "--key-file", new_file, "--id", old.name)
         self.assertEqual(backup.terminate(), EXIT_DONE)
-        self.assertNotIn("keys", backup.stderr)
+        self.assertNotIn("stores them again", backup.stderr)
+        self.assertEqual(backup.stderr.count(f"key {old.name} was removed"), 1)
 
         backup = self.start(*self.backup_args("--interval", "1s", "--key-file", new_file))  # its first state is a minute away
         self.wait_for_entries(2)
