@@ -1,18 +1,12 @@
 """Encrypted backups: what the store's owner sees and can do, the commands that take the key, and `backup key`."""
 
-import base64
 import gzip
 import hashlib
 import json
-import os
 import random
 import shutil
 import signal
 import subprocess
-
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from cryptography.hazmat.primitives.hashes import SHA256
-from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from tests.support import sealed_backup
 from tests.support.kafka_wire import crc32c
