@@ -13,6 +13,7 @@
 #include "backup/write/scrub.h"
 #include "backup/write/take_over.h"
 #include "log/on_pool.h"
+#include "log/topic_partition.h"
 
 namespace slipstream {
 namespace {
@@ -232,7 +233,9 @@ bool Backup::ReportTroubledPartitions() {
     const TopicPartition& name = partition->name;
     const absl::Status& trouble = partition->trouble;
     any_has_trouble |= !trouble.ok();
-    const bool is_due = !trouble.ok() && Steady::now() - partition->trouble_since >= kQuietTrouble &&
+    // A refusal does not pass by itself. Kafka's own topics are left out then, with a warning of their own.
+    const bool is_refused = absl::IsPermissionDenied(trouble) && !IsInternalTopic(name.topic);
+    const bool is_due = !trouble.ok() && (is_refused || Steady::now() - partition->trouble_since >= kQuietTrouble) &&
                         !partition->MayBeDeleted(Steady::now());
     if (is_due && !std::exchange(partition->trouble_is_reported, true))
       reporter_.Report(name,

@@ -9,6 +9,7 @@
 
 #include "fetcher/client/same_topic.h"
 #include "log/status.h"
+#include "session/client_warnings.h"
 #include "session/retries.h"
 
 namespace slipstream {
@@ -33,9 +34,9 @@ OffsetTranslator::OffsetTranslator(asio::io_context& io, const MirrorConfig& con
       target_records_(io, config.target.client, target_.metadata(), "target") {}
 
 asio::awaitable<absl::Status> OffsetTranslator::Open() {
-  const absl::Status target = co_await target_.Bootstrap();
+  const absl::Status target = co_await target_.Bootstrap(WarnOfFailedBootstrap);
   if (!target.ok() || !has_source()) co_return Annotate(target, "target");
-  const absl::Status source = co_await source_.Bootstrap();
+  const absl::Status source = co_await source_.Bootstrap(WarnOfFailedBootstrap);
   co_return Annotate(source, absl::StrCat("source (", HowToOmitSource(config_), " if it is lost)"));
 }
 

@@ -12,8 +12,8 @@
 #include "log/kernel_random.h"
 #include "log/status.h"
 #include "session/admin/ask_at_once.h"
-#include "session/advertised_addresses.h"
 #include "session/backoff.h"
+#include "session/client_warnings.h"
 
 namespace slipstream {
 namespace {
@@ -335,7 +335,7 @@ void ClusterClient::ReportTroubleLater(TroubleSink trouble) {
     if (error || closed_) return;
     if (last_failure_.ok() && connection_ != nullptr)
       last_failure_ =
-          absl::UnavailableError(absl::StrCat("broker ", connection_->endpoint().ToString(), ": no response yet"));
+          absl::DeadlineExceededError(absl::StrCat("broker ", connection_->endpoint().ToString(), ": no response yet"));
     trouble(last_failure_);
   });
 }

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "jobs/exit_code.h"
-#include "session/advertised_addresses.h"
+#include "session/client_warnings.h"
 #include "session/login/login.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
@@ -417,7 +417,7 @@ int RunSlipstream(int argc, char** argv) {
   app.require_subcommand(1);
   app.formatter_fn(HelpText);  // subcommands inherit it, and --help-all
   Login::SetDefaultNoticeSink([](const LoginNotice& notice) { PrintTrouble(notice.text); });
-  SetAddressWarningSink(PrintTrouble);
+  SetClientWarningSink(PrintTrouble);
   CommandLine chosen;
   AddCopyCommands(app, chosen);
   AddBackupCommands(app, chosen);

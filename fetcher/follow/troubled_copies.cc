@@ -27,7 +27,7 @@ std::string WithoutFullFile(const absl::Status& why, absl::string_view words, co
 
 std::string RemedyFor(const absl::Status& why, bool for_good) {
   if (for_good) return "only a restart can help";
-  if (TroubleOf(why) == TroubleKind::kPermission) return "will be retried, allow this client to read the topic";
+  if (TroubleOf(why) == TroubleKind::kPermission) return "will be retried, allow this client to READ the topic";
   if (TroubleOf(why) == TroubleKind::kDiskFull) return "make room there, it is tried again while this runs";
   switch (why.code()) {
     case absl::StatusCode::kInvalidArgument: return "start again with a larger value of that setting";

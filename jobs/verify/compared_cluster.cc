@@ -12,6 +12,7 @@
 #include "log/check.h"
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
+#include "session/client_warnings.h"
 #include "session/retries.h"
 
 namespace slipstream {
@@ -38,7 +39,7 @@ ComparedCluster::ComparedCluster(asio::io_context& io, std::vector<Endpoint> boo
 }
 
 asio::awaitable<absl::Status> ComparedCluster::Open() {
-  const absl::Status found = co_await cluster_.Bootstrap();
+  const absl::Status found = co_await cluster_.Bootstrap(WarnOfFailedBootstrap);
   for (const auto& [name, topic] : metadata().topics) topic_ids_[name] = topic.topic_id;
   co_return CannotStart(found);
 }

@@ -43,8 +43,9 @@ ProducerStamp StampOf(const PendingBatch& batch) {
 absl::Status RefusalStatus(const TopicPartition& partition, KafkaError error, const std::string& why) {
   const std::string text =
       absl::StrCat(partition.ToString(), ": ", KafkaErrorName(error), why.empty() ? "" : ": ", why);
-  if (error == KafkaError::kTopicAuthorizationFailed || error == KafkaError::kClusterAuthorizationFailed)
-    return absl::PermissionDeniedError(text);
+  if (error == KafkaError::kTopicAuthorizationFailed)
+    return absl::PermissionDeniedError(absl::StrCat(text, "; allow this client to WRITE to topic ", partition.topic));
+  if (error == KafkaError::kClusterAuthorizationFailed) return absl::PermissionDeniedError(text);
   if (IsRetriable(error)) return absl::UnavailableError(text);
   return absl::InvalidArgumentError(text);
 }

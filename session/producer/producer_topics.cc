@@ -14,7 +14,8 @@ namespace {
 // Returns an error that waiting does not mend.
 absl::Status HopelessTopic(const std::string& name, KafkaError error) {
   const std::string text = absl::StrCat("topic ", name, ": ", KafkaErrorName(error));
-  if (error == KafkaError::kTopicAuthorizationFailed) return absl::PermissionDeniedError(text);
+  if (error == KafkaError::kTopicAuthorizationFailed)
+    return absl::PermissionDeniedError(text + "; allow this client to WRITE to it");
   if (error == KafkaError::kInvalidTopicException) return absl::InvalidArgumentError(text);
   return absl::OkStatus();
 }

@@ -3,31 +3,29 @@
 import itertools
 import socket
 
-from tests.support.api_keys import METADATA
+from tests.support.api_keys import FETCH
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, make_certificates, wait_until
 from tests.support.proxy import Proxy
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes
 
-TOPIC_AUTHORIZATION_FAILED = 29
 # The flag for the file of the cluster WRONG, and the command. GOOD has the topic, and EMPTY has none.
-READERS = (
+COPIERS = (
     ("--config", "follow --bootstrap-server WRONG --log-dir NEW"),
     ("--config", "backup --bootstrap-server WRONG --to NEW"),
     ("--source-config", "mirror --source WRONG --target EMPTY"),
-    ("--source-config", "verify --source WRONG --target GOOD"),
-    ("--source-config", "verify --complete --source WRONG --target GOOD"),
+)
+CHECKERS = (
+    ("--source-config", "verify --source WRONG --target EMPTY"),
+    ("--source-config", "verify --complete --source WRONG --target EMPTY"),
     ("--config", "doctor --bootstrap-server WRONG"),
 )
-OTHERS = (
-    ("--config", "consume --bootstrap-server WRONG"),
+CONSUMERS = (("--config", "consume --bootstrap-server WRONG"),)
+WRITERS = (
     ("--config", "produce --bootstrap-server WRONG"),
     ("--target-config", "mirror --source GOOD --target WRONG"),
     ("--target-config", "restore BACKUP --target WRONG"),
 )
 WITH_ONE_LINE = ("bash", "-c", 'exec "$@" <<< record', "-")
-
-
-def forbid_all_topics(call):
-    return call.forward() | {"topics": [{"error": TOPIC_AUTHORIZATION_FAILED, "name": topic["name"]} for topic in call.request["topics"] or ()]}
 
 
 class FirstMistakesTest(ProgramTestCase):
@@ -36,8 +34,7 @@ class FirstMistakesTest(ProgramTestCase):
 
     @classmethod
     def set_up_class(cls):
-        cls.places = {"GOOD": cls.lead("good", "--generate", "orders:1:10kB").address, "EMPTY": cls.lead("empty").address,
-                      "BACKUP": cls.work / "backup"}
+        cls.places = {"GOOD": cls.lead("good", "--generate", "orders:1:10kB").address, "BACKUP": cls.work / "backup"}
         backup = cls.start("backup", "--bootstrap-server", cls.places["GOOD"], "--to", cls.places["BACKUP"], "--until", "caught-up")
         assert backup.wait() == EXIT_DONE, backup
 
@@ -46,19 +43,20 @@ class FirstMistakesTest(ProgramTestCase):
         path.write_text("\n".join(lines))
         return path
 
-    def assert_all_say(self, words, wrong, settings=(), commands=READERS + OTHERS, topic="orders"):
+    def assert_all_say(self, words, wrong, settings=(), commands=COPIERS + CHECKERS + CONSUMERS + WRITERS, topic="orders"):
         """FLAG in `words` stands for the command's flag. The message must not wait for a timeout, so these are an hour."""
         config = self.file(*settings, "request.timeout.ms=1h", "socket.connection.setup.timeout.ms=1h")
+        empty = self.lead(f"empty-{next(self.numbers)}").address
         runs = []
         for flag, command in commands:
-            places = self.places | {"WRONG": wrong, "NEW": self.work / str(next(self.numbers))}
+            places = self.places | {"WRONG": wrong, "EMPTY": empty, "NEW": self.work / str(next(self.numbers))}
             runs.append(self.start(*(places.get(word, word) for word in command.split()), "--topic", topic, flag, config, prefix=WITH_ONE_LINE))
 
         for (flag, command), run in zip(commands, runs, strict=True):
             with self.subTest(command):
-                expected = words.replace("FLAG", flag)
-                wait_until(lambda run=run, expected=expected: not run.running or expected in run.output, run.__str__)
-                self.assertIn(expected, " ".join(run.output.split()))
+                expected = words.replace("FLAG", flag).lower()
+                wait_until(lambda run=run, expected=expected: not run.running or expected in run.output.lower(), run.__str__)
+                self.assertIn(expected, " ".join(run.output.lower().split()))
             run.kill()
 
     def test_an_advertised_address_that_refuses_connections(self):
@@ -92,8 +90,18 @@ class FirstMistakesTest(ProgramTestCase):
         proxy = Proxy()
         self.addCleanup(proxy.close)
         self.lead("led", "--generate", "orders:1:10kB", proxy=proxy)
-        proxy.rules = {METADATA: forbid_all_topics}
-        self.assert_all_say("DESCRIBE", proxy.address)
+        proxy.rules = refuse(TOPIC_AUTHORIZATION_FAILED, FETCH)
+        self.assert_all_say("allow this client to READ", proxy.address, commands=COPIERS + CONSUMERS)
+        proxy.rules = hide_topics(TOPIC_AUTHORIZATION_FAILED)
+        self.assert_all_say("DESCRIBE", proxy.address, commands=COPIERS + CHECKERS + CONSUMERS)
+
+    def test_a_target_without_permission(self):
+        for number, writer in enumerate(WRITERS):
+            proxy = Proxy()
+            self.addCleanup(proxy.close)
+            self.lead(str(number), "--auto-create", proxy=proxy)
+            proxy.rules = refuse_writes(TOPIC_AUTHORIZATION_FAILED)
+            self.assert_all_say("allow this client to WRITE", proxy.address, commands=[writer])
 
     def test_a_pattern_that_matches_nothing(self):
-        self.assert_all_say("no topic of the cluster matches", self.places["GOOD"], commands=READERS, topic="order*")
+        self.assert_all_say("no topic of the cluster matches", self.places["GOOD"], commands=COPIERS + CHECKERS, topic="order*")

@@ -138,7 +138,9 @@ absl::Status ConsumedTopic::TakeTopic(const std::vector<TopicEvent>& events) {
     return absl::UnavailableError(absl::StrCat("the cluster does not know topic ", config_.topic, " now"));
   const TopicMetadata& topic = found->second;
   if (topic.error == KafkaError::kTopicAuthorizationFailed)
-    return absl::PermissionDeniedError(absl::StrCat("this client may not see topic ", config_.topic));
+    return absl::PermissionDeniedError(
+        absl::StrCat("the cluster responds TOPIC_AUTHORIZATION_FAILED; allow this client to READ topic ", config_.topic,
+                     ", and to DESCRIBE it"));
   if (std::ranges::count(events, TopicEvent::Kind::kRecreated, &TopicEvent::kind) > 0) {
     was_recreated_ = true;
     sink_.trouble(

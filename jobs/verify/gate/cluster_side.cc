@@ -7,6 +7,7 @@
 #include "log/status.h"
 #include "mirror/groups/group_rules.h"
 #include "session/admin/ask_at_once.h"
+#include "session/client_warnings.h"
 #include "session/cluster_client.h"
 
 namespace slipstream {
@@ -21,7 +22,7 @@ class ClusterSide final : public AuditedSide {
   ~ClusterSide() override { tasks_.Cancel(); }
 
   asio::awaitable<absl::Status> Open() override {
-    SLIP_CO_RETURN_IF_ERROR(co_await client_.Bootstrap());
+    SLIP_CO_RETURN_IF_ERROR(co_await client_.Bootstrap(WarnOfFailedBootstrap));
     cluster_.emplace(tasks_, side_.client, client_.metadata(), name_);
     uncommitted_ = std::make_unique<PartitionReader>(tasks_.io(), side_.client, cluster_->admin().metadata(), name_,
                                                      ReadMode::kAllRecords);

@@ -1,4 +1,4 @@
-#include "session/advertised_addresses.h"
+#include "session/client_warnings.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -10,14 +10,14 @@
 namespace slipstream {
 namespace {
 
-std::atomic<AddressWarningSink> address_warning_sink = nullptr;
+std::atomic<ClientWarningSink> client_warning_sink = nullptr;
 
 }  // namespace
 
-void SetAddressWarningSink(AddressWarningSink sink) { address_warning_sink = sink; }
+void SetClientWarningSink(ClientWarningSink sink) { client_warning_sink = sink; }
 
 bool TakeAddressCheck(const Endpoint& bootstrap) {
-  if (address_warning_sink.load() == nullptr) return false;
+  if (client_warning_sink.load() == nullptr) return false;
 
   static std::mutex mutex;
   static auto& checked = *new std::set<std::string>;  // never destroyed: threads may use it while the process ends
@@ -26,9 +26,14 @@ bool TakeAddressCheck(const Endpoint& bootstrap) {
 }
 
 void WarnOfAdvertisedAddress(const Endpoint& bootstrap, const Endpoint& advertised) {
-  if (const AddressWarningSink warn = address_warning_sink.load())
+  if (const ClientWarningSink warn = client_warning_sink.load())
     warn(absl::StrCat(bootstrap.ToString(), " responds, but its cluster advertises ", advertised.ToString(),
                       ", which cannot be reached from here: check the brokers' advertised.listeners and the network"));
+}
+
+void WarnOfFailedBootstrap(const absl::Status& why) {
+  const ClientWarningSink warn = client_warning_sink.load();
+  if (warn != nullptr && !absl::IsDeadlineExceeded(why)) warn(absl::StrCat(why.message(), "; trying again"));
 }
 
 }  // namespace slipstream
