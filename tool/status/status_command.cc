@@ -19,6 +19,7 @@
 #include "tool/output/copy_figures.h"
 #include "tool/output/eta.h"
 #include "tool/output/print.h"
+#include "tool/service_file.h"
 #include "tool/status/run_status.h"
 
 namespace slipstream {
@@ -46,7 +47,15 @@ absl::StatusOr<HttpResponse> Call(const ControlFlags& flags, const std::string& 
   return WithExitCode(absl::FailedPreconditionError(absl::StrCat(flags.http, ": ", why)), code);
 }
 
-absl::Status RunStatusCommand(const ControlFlags& flags) {
+absl::StatusOr<ControlFlags> WithAddressOfFile(ControlFlags flags) {
+  if (!flags.http.empty()) return flags;
+  if (flags.config.empty()) return UsageError("--http is required, or --config with the file of the running program");
+  SLIP_ASSIGN_OR_RETURN(flags.http, ReadHttpAddress(flags.config));
+  return flags;
+}
+
+absl::Status RunStatusCommand(const ControlFlags& given) {
+  SLIP_ASSIGN_OR_RETURN(const ControlFlags flags, WithAddressOfFile(given));
   SLIP_ASSIGN_OR_RETURN(const HttpResponse response, Call(flags, "/status", ""));
   const nlohmann::json status = nlohmann::json::parse(response.body, nullptr, false);
   if (!status.is_object() || !status.contains("partition_states"))
@@ -59,7 +68,8 @@ absl::Status RunStatusCommand(const ControlFlags& flags) {
   return MarkReported(absl::FailedPreconditionError("partitions have failed, or the copy is incomplete"));
 }
 
-absl::Status RunPauseCommand(const ControlFlags& flags, const std::string& action) {
+absl::Status RunPauseCommand(const ControlFlags& given, const std::string& action) {
+  SLIP_ASSIGN_OR_RETURN(const ControlFlags flags, WithAddressOfFile(given));
   const nlohmann::json topics = {{"topics", flags.topics}};
   const std::string body = topics.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   SLIP_ASSIGN_OR_RETURN(const HttpResponse response, Call(flags, "/" + action, body));
@@ -254,7 +264,8 @@ bool ShowsFailure(const nlohmann::json& status) {
 void AddControlCommands(CLI::App& app, ControlFlags& flags,
                         const std::function<void(std::function<absl::Status()>)>& choose) {
   const auto add_http = [&flags](CLI::App& command) {
-    AddTextFlag(command, "--http", flags.http, "the --http address of the running program")->required();
+    AddTextFlag(command, "--http", flags.http, "the --http address of the running program");
+    AddPathFlag(command, "--config", flags.config, "the file of a mirror, follow or backup, for its `http` setting");
   };
   CLI::App* const status =
       app.add_subcommand("status", "show the state of a running mirror, follow, backup, lead or join");
