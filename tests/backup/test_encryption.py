@@ -231,7 +231,8 @@ class EncryptionTest(RestoreTestCase):
         listing, keys = ("backup", "list", self.location), ("backup", "key")
         for key in ("/3vEjRWeJCrze8SNFZ4k/vN7xI0Vn+Qq83vEjRWeJAb=", "5f3a9c21" * 8):
             for command in ((*listing, "--key-file", key), (*listing, key), (*listing, "--config", self.key_file_with(key)),
-                            (*keys, "add", self.location, *self.key, "--new-key-file", key), (*keys, "remove", self.location, *self.key, "--id", key)):
+                            (*keys, "add", self.location, *self.key, "--new-key-file", key),
+                            (*keys, "remove", self.location, *self.key, "--id", key)):
                 self.assertNotIn(key[5:20], self.check(EXIT_USAGE, *command).output)
             self.assertIn("key.file = (hidden)", self.check(EXIT_DONE, "config", "backup", "--key-file", key).stdout)
         self.assert_one_line(EXIT_USAGE, [str(self.home / "none")], *listing, "--key-file", self.home / "none")
