@@ -12,6 +12,32 @@ PAGE = Path(__file__).resolve().parents[2] / "tool" / "http" / "page.html"
 REASON = "the target responds TOPIC_AUTHORIZATION_FAILED <b>not bold</b>"
 LONG_REASON = f"broker {'a' * 90}.example:9092 does not respond; " + "a reason can be long, and its end has the remedy. " * 6
 
+AUDIT = {"time": "2026-01-31T12:00:00.000Z", "age_seconds": 1, "proven": 4, "excused": 0, "behind": 0, "short": 0, "unknown": 0, "troubles": [], "notes": []}
+HEALTHY = {"command": "mirror", "partitions": 0, "failed": 0, "partition_states": [], "audits": [AUDIT],
+           "groups": [{"group": "billing", "state": "synced", "severity": "info"}]}
+AHEAD = [{"group": f"group-{number}", "state": "ahead", "severity": "warning"} for number in range(15)]
+AUDIT_OF_AHEAD = AUDIT | {"short": 15, "notes": [{"verdict": "short", "cause": "group-ahead", "items": 15, "text": "15 groups: ahead",
+                                                  "remedy": "delete their offsets"}]}
+WOULD_SKIP = ("15 consumer groups are ahead at the target, and would skip records. "
+              "Unless a group has moved already, delete its offsets there, and they are copied again.")
+FULL_DISK = {"troubles": [{"name": "disk-full", "partitions": 1, "groups": 0, "cause": "The disk is full.", "remedy": "Make room."}],
+             "partition_states": [{"partition": "orders-0", "state": "failed", "severity": "error", "trouble": "disk-full"}]}
+LIMITED = {"limit": {"text": "source broker 2", "address": "east2:9092", "remedy": "Check it."}}
+VERDICTS = [
+    ({}, "good", "All is well."),
+    ({"starting": True}, "busy", "Still starting. If this lasts, look for the reason in the log."),
+    ({"command": "backup"}, "busy", "Copying; there is no restore point yet."),
+    (LIMITED, "busy", "The copy is behind, limited by source broker 2 at east2:9092. Check it."),
+    (LIMITED | {"groups": AHEAD}, "warning", WOULD_SKIP),
+    ({"audits": [AUDIT_OF_AHEAD]}, "warning", WOULD_SKIP),
+    ({"replicas": {"under_replicated": 2}}, "warning", "2 partitions have a replica outside the ISR. Check the other brokers."),
+    (FULL_DISK | {"groups": AHEAD}, "error", "The disk is full (1 partition). Make room. There is 1 more problem."),
+    ({"groups": [{"group": "billing", "state": "failed", "severity": "error", "reason": "allow <b>READ</b>"}]}, "error",
+     "The offsets of 1 consumer group cannot be copied. Allow <b>READ</b>."),
+    ({"audits": [AUDIT | {"troubles": [{"trouble": "gap", "severity": "error", "text": "partition orders-0: a gap", "remedy": "accept it"}]}]}, "error",
+     "The audit reports partition orders-0: a gap. Accept it."),
+]
+
 
 class StatusOfMany(http.server.ThreadingHTTPServer):
     """Serves the page, and the status of a mirror with 10,000 partitions whose offsets grow with every request."""
@@ -158,3 +184,24 @@ class PageTest(ProgramTestCase):
     def test_a_lost_program_is_reported(self):
         self.browser.run("fetch = () => Promise.reject(new Error('gone'))")
         self.wait_for("document.querySelector('#live').textContent.startsWith('no response since')")
+        self.assertEqual(self.browser.run("document.querySelector('#verdict').className"), "error")
+
+    def shown_for(self, changes, expression):
+        """Draws a healthy status with these changes, and returns the value of the expression before the page loads another."""
+        return self.browser.run(f"use({json.dumps(HEALTHY | changes)}); {expression}")
+
+    def test_the_first_line_says_what_is_wrong_and_what_to_do(self):
+        colours = {}
+        for changes, kind, words in VERDICTS:
+            with self.subTest(words):
+                *shown, colours[kind] = self.shown_for(changes, "(line => [line.className, line.innerText.trim(), getComputedStyle(line).color])"
+                                                                "(document.querySelector('header + *'))")
+                self.assertEqual(shown, [kind, words])
+        self.assertEqual(len(set(colours.values())), 4)
+
+    def test_groups_that_are_ahead_are_in_view_and_come_first(self):
+        text = self.shown_for({"groups": HEALTHY["groups"] + AHEAD, "audits": [AUDIT_OF_AHEAD]}, "document.body.innerText")
+        self.assertIn("16 consumer groups, 15 with a problem\ngroup-0 ahead at the target\n", text)
+        self.assertIn("\nbilling copied\n", text)
+        self.assertIn("4 correct, 15 wrong", text)
+        self.assertIn("warning 15 groups: ahead; delete their offsets", text)
