@@ -21,6 +21,7 @@ class TcpProxy:
     def __init__(self, port=0, server_port=None, host="127.0.0.1"):
         self.server_port = server_port
         self.delay = 0  # seconds that each request on a new connection waits
+        self.bytes_per_second = None  # of each connection and direction; None: no limit
         self.delays_first = True  # False: a busy server, not a far one, since a client sees one quick response
         self.passes_requests, self.passes_responses = threading.Event(), threading.Event()  # cleared: the bytes wait here
         self.passes_requests.set()
@@ -103,6 +104,8 @@ class TcpProxy:
                 is_delayed = True
                 passes.wait()
                 target.sendall(data)
+                if rate := self.bytes_per_second:
+                    time.sleep(len(data) / rate)
         except OSError:
             pass
         self._end((source, target))
