@@ -12,7 +12,8 @@ PAGE = Path(__file__).resolve().parents[2] / "tool" / "http" / "page.html"
 REASON = "the target responds TOPIC_AUTHORIZATION_FAILED <b>not bold</b>"
 LONG_REASON = f"broker {'a' * 90}.example:9092 does not respond; " + "a reason can be long, and its end has the remedy. " * 6
 
-AUDIT = {"time": "2026-01-31T12:00:00.000Z", "age_seconds": 1, "proven": 4, "excused": 0, "behind": 0, "short": 0, "unknown": 0, "troubles": [], "notes": []}
+AUDIT = {"time": "2026-01-31T12:00:00.000Z", "age_seconds": 1, "proven": 4, "excused": 0, "behind": 0, "short": 0, "unknown": 0,
+         "troubles": [], "notes": []}
 HEALTHY = {"command": "mirror", "partitions": 0, "failed": 0, "partition_states": [], "audits": [AUDIT],
            "groups": [{"group": "billing", "state": "synced", "severity": "info"}]}
 AHEAD = [{"group": f"group-{number}", "state": "ahead", "severity": "warning"} for number in range(15)]
@@ -34,8 +35,8 @@ VERDICTS = [
     (FULL_DISK | {"groups": AHEAD}, "error", "The disk is full (1 partition). Make room. There is 1 more problem."),
     ({"groups": [{"group": "billing", "state": "failed", "severity": "error", "reason": "allow <b>READ</b>"}]}, "error",
      "The offsets of 1 consumer group cannot be copied. Allow <b>READ</b>."),
-    ({"audits": [AUDIT | {"troubles": [{"trouble": "gap", "severity": "error", "text": "partition orders-0: a gap", "remedy": "accept it"}]}]}, "error",
-     "The audit reports partition orders-0: a gap. Accept it."),
+    ({"audits": [AUDIT | {"troubles": [{"trouble": "gap", "severity": "error", "text": "partition orders-0: a gap", "remedy": "accept it"}]}]},
+     "error", "The audit reports partition orders-0: a gap. Accept it."),
 ]
 
 

@@ -49,7 +49,7 @@ class SlowPartTest(SlowPartTestCase):
         proxy = self.slow_proxy()
         self.target = self.lead("first", "--controller").address
         self.lead("second", "--join", self.target, "--broker-id", 2, proxy=proxy)
-        self.assert_all_name(("mirror", "restore-cluster"), "target", "target broker 2", proxy.address, ("--replication-factor", 1))
+        self.assert_all_name(("mirror", "restore-cluster"), "target", "target broker 2", proxy.address)
 
     def test_a_slow_store(self):
         store = SlowStore(0, SLOW_RATE)
