@@ -125,7 +125,7 @@ constexpr char kVerifyExamples[] =
     "Examples:\n"
     "  slipstream verify 'kafka://broker1:9092/orders.*' /data/copy\n"
     "  slipstream verify --source east1:9092 --target west1:9092 --topic 'orders.*' --records\n"
-    "  slipstream verify --source east1:9092 --target west1:9092 --topic 'orders.*' --complete\n"
+    "  slipstream verify --complete --config mirror.properties\n"
     "  slipstream verify s3://bucket/east 'kafka://broker1:9092/.*' --records\n";
 constexpr char kBackupExamples[] =
     "Examples:\n"

@@ -23,6 +23,7 @@ class FailbackTest(TopicsTestCase):
     def do(self, command):
         run = self.begin(command)
         self.assertEqual(run.wait(), EXIT_DONE, str(run))
+        return run
 
     def wait_for_commit(self, cluster, offset, metadata):
         wait_until(lambda: Client(cluster.bootstrap).committed("billing-app").get(("billing", 0)) == (offset, metadata),
@@ -50,6 +51,9 @@ class FailbackTest(TopicsTestCase):
         Client(west.bootstrap).commit("billing-app", "billing", 0, 110, "from the west")
 
         (self.work / "east.properties").write_text(with_places(PROPERTIES, self.places))
+        dry_run = self.do(f"{LINK_BACK} --topic 'sho[p],stock' --dry-run")
+        self.assertEqual(len(dry_run.complaints), 1, str(dry_run))
+        self.assertIn("leaves topic stock alone, because a link still copies it", dry_run.stderr)
         back = self.begin(LINK_BACK)
         back.wait_for_output("1/1 partitions caught up")
         self.do(PROMOTE)
@@ -89,6 +93,7 @@ class FailbackTest(TopicsTestCase):
         self.assertEqual(producer.wait(60), EXIT_DONE)
         back.wait_for_output(r"is no copy: only the target has committed the transaction of producer \d+ at offset 10 of till-0")
         self.assertEqual(back.terminate(), EXIT_DONE, str(back))
+        self.assertIn("is no copy: only the target has committed", self.check(EXIT_DONE, *back.args[1:], "--dry-run").stderr)
 
         mirror = ("mirror", "--source", self.target.bootstrap, "--target", self.cluster.bootstrap, "--topic", "till", "--until", "caught-up",
                   "--uncopied-dir", self.work / "uncopied")

@@ -2,6 +2,7 @@
 slipstream_python_test(mirror_runs 60 MODULES test_options test_runs test_far.RequestSizeTest)
 slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_translate LABELS all)
 slipstream_python_test(mirror_takeover 8 MODULES test_takeover)
+slipstream_python_test(mirror_surprises 8 MODULES test_far_behind test_weaker_copies LABELS all)
 slipstream_python_test(target_topics 15 MODULES test_target_topics LABELS all)
 slipstream_python_test(mirror_failback 20 MODULES test_failback LABELS all)
 slipstream_python_test(mirror_audit 30 MODULES test_audit LABELS all)

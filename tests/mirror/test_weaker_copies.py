@@ -1,0 +1,34 @@
+"""The warnings about a new copy that is weaker than its source."""
+
+import re
+
+from tests.support.program_runs import EXIT_DONE
+from tests.support.two_leaders import TwoLeadersTestCase
+
+
+class WeakerCopiesTest(TwoLeadersTestCase):
+    def test_a_late_start_warns_of_each_compacted_topic_that_it_does_not_name(self):
+        for topic in "prices", "stock", "named", "whole":
+            self.source.create(topic)
+            self.source.set(topic, "cleanup.policy", "compact")
+            self.source.produce(topic, 0, range(5))
+
+        for expected in ["prices", "stock"], []:
+            run = self.mirror("--start-at", "end", "--start-at", "named=end", "--start-at", "whole=beginning")
+            self.assertEqual(re.findall(r"topic (\w+) is compacted, and a late start .* --start-at \1=beginning", run.stderr), expected, str(run))
+
+        self.target.delete("prices")
+        self.mirror("--start-at", "end", "--start-at", "prices=beginning")
+        self.assertEqual(self.target.read("prices", 0), self.source.read("prices", 0))
+
+    def test_fewer_replicas_are_reported_when_the_topic_is_created(self):
+        def mirror(source, target, *flags):
+            return self.check(EXIT_DONE, "mirror", "--source", source, "--target", target, "--topic", ".*", "--until", "caught-up", *flags).stderr
+
+        first = self.lead("first", "--controller")
+        self.lead("second", "--join", first.address, "--broker-id", 2)
+        self.assertNotIn("fewer replicas", mirror(self.source.proxy.address, first.address, "--replication-factor", 2))
+
+        self.assertIn("orders: created with fewer replicas than at the source, 1 instead of 2. Use --replication-factor 2",
+                      mirror(first.address, self.target.proxy.address))
+        self.assertNotIn("fewer replicas", mirror(first.address, self.target.proxy.address))
