@@ -130,7 +130,8 @@ asio::awaitable<absl::Status> ClusterAppend::Audit() {
 
 asio::awaitable<absl::Status> ClusterAppend::Prove(std::vector<const RestoredPartition*>& unproven) {
   const auto prove = [&](size_t i) {
-    return ProveAppended(target_.uncommitted_reader(), unproven[i]->copy.target, unproven[i]->checkpoint);
+    return ProveAppended(target_.uncommitted_reader(), unproven[i]->copy.target, unproven[i]->checkpoint,
+                         {io_, source_, unproven[i]->copy.source, unproven[i]->start});
   };
   const std::vector<absl::Status> results = co_await AskEachIndex(io_, unproven.size(), kAppendsReadAtOnce, prove);
   absl::Status passing;

@@ -112,6 +112,12 @@ asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(P
   co_return ProducerAfter((*last)->view);
 }
 
+asio::awaitable<absl::StatusOr<bool>> NamesProducerBelow(PartitionReader& reader, TopicPartition partition,
+                                                         Offset end) {
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<ProducerStamp> next, co_await ReadNextProducer(reader, partition, end));
+  co_return next.has_value() && next->producer_id >= 0;
+}
+
 int64_t CountLostBefore(Offset end, const ProducerStamp& next) {
   return next.producer_id < 0 ? 0 : std::max<int64_t>(0, next.base_sequence - end.value);
 }
@@ -182,6 +188,18 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
     place.last_epoch = batch.partition_leader_epoch();
   }
   co_return place;
+}
+
+asio::awaitable<absl::StatusOr<bool>> EndsWithCountedRecord(PartitionReader& source, TopicPartition from,
+                                                            PartitionReader& target, TopicPartition to,
+                                                            OffsetPair noted, Offset target_end) {
+  const absl::StatusOr<CountedPlace> place =
+      co_await CountCopied(source, from, noted.source, target_end - noted.target);
+  if (absl::IsOutOfRange(place.status())) co_return false;
+  SLIP_CO_RETURN_IF_ERROR(place.status());
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<LastRecord> here, co_await ReadLastCommitted(source, from, place->next));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<LastRecord> there, co_await ReadLastCommitted(target, to, target_end));
+  co_return CompareContents(there, here) == Sameness::kSame;
 }
 
 std::optional<MirrorPosition> PositionFromEnds(const MirrorCheckpoint& checkpoint, const EndsOfBothLogs& ends) {

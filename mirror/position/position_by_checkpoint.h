@@ -15,6 +15,9 @@ namespace slipstream {
 // Returns who may write after the log's last batch; nullopt: no batch is left.
 asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(PartitionReader& reader,
                                                                                TopicPartition partition, Offset end);
+// Returns true if the batch that ends at `end` is there, and names its producer. Ask about a batch of our own to learn
+// whether the cluster shows producers: one that builds new batches for each fetch may not.
+asio::awaitable<absl::StatusOr<bool>> NamesProducerBelow(PartitionReader& reader, TopicPartition partition, Offset end);
 
 // Returns how many records a log that ends at `end` has lost at least. Each sequence number before `next` has taken an
 // offset, which neither retention nor compaction gives back. Pure.
@@ -57,6 +60,10 @@ struct CountedPlace {
 // fewer.
 asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& source, TopicPartition partition,
                                                           Offset start, int64_t count);
+// Returns true if the target's last record is the one that a mirror would have copied there, counting from `noted`.
+asio::awaitable<absl::StatusOr<bool>> EndsWithCountedRecord(PartitionReader& source, TopicPartition from,
+                                                            PartitionReader& target, TopicPartition to,
+                                                            OffsetPair noted, Offset target_end);
 
 // The ends of both logs, for a partition with a checkpoint.
 struct EndsOfBothLogs {

@@ -34,6 +34,11 @@ absl::Status HasLostAppended(Offset below) {
                                       " that it had confirmed, as after an unclean leader election"));
 }
 
+absl::Status HasDeletedAppended(Offset first, Offset log_start) {
+  return AppendIsSpoiled(absl::StrCat("the target has deleted appended records: they began at offset ", first.value,
+                                      ", and its log starts at ", log_start.value));
+}
+
 // Returns the leader's log end offset, if it tells. A batch above the high watermark may still become part of the log.
 asio::awaitable<absl::StatusOr<Offset>> FindLeadersEnd(PartitionReader& reader, TopicPartition partition,
                                                        Offset confirmed) {
@@ -80,6 +85,21 @@ absl::Status SampleIfOld(const RecordBatchView& batch, CopySearch& search) {
   });
 }
 
+// Counts all records of the append again, up to `end`. `start`: the log start offset.
+asio::awaitable<absl::Status> CountByContents(PartitionReader& reader, TopicPartition partition, Offset start,
+                                              Offset end, AppendSource source, AppendCount& count) {
+  const Offset first = count.records > 0 ? count.first_batch : count.counted_to;
+  if (start > first) co_return HasDeletedAppended(first, start);
+  SLIP_CO_ASSIGN_OR_RETURN(const MatchedAppend matched, co_await MatchAppended(source, reader, partition, first, end));
+  if (matched.records < count.records) co_return HasLostAppended(count.counted_to);
+  if (matched.records == count.records) co_return absl::OkStatus();
+
+  count.records = matched.records;
+  count.first_batch = matched.first;
+  count.counted_to = matched.end;
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 AppendCount AppendCount::AtCheckpoint(const RestoreCheckpoint& checkpoint) {
@@ -119,8 +139,8 @@ bool AppendCount::EndsWith(const RecordBatchView& batch) const {
          (records == epoch_start || batch.last_sequence() == SequenceAfter(0, records - epoch_start - 1));
 }
 
-asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition,
-                                                 AppendCount& count) {
+asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition, AppendCount& count,
+                                                 AppendSource source) {
   const Offset counted_to = count.counted_to;
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
   if (start > counted_to)
@@ -130,31 +150,44 @@ asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicP
   bool checks_last_batch = count.records > 0 && start < counted_to;
   const Offset from = checks_last_batch ? counted_to + -1 : counted_to;
   std::vector<std::byte> last;
+  bool names_producers = false;
   const VisitTargetBatch take = [&](const RecordBatchView& batch) {
+    names_producers = names_producers || batch.producer_id() >= 0;
     if (std::exchange(checks_last_batch, false))
       return count.EndsWith(batch) ? absl::OkStatus() : HasLostAppended(counted_to);
     if (batch.producer_id() == count.producer.producer_id) last.assign(batch.bytes().begin(), batch.bytes().end());
     return count.Take(batch);
   };
-  SLIP_CO_RETURN_IF_ERROR(co_await ReadTargetBatches(reader, partition, from, end, take));
+  const absl::Status read = co_await ReadTargetBatches(reader, partition, from, end, take);
+  const bool has_read_batches = from < end && (read.ok() || TroubleOf(read) == TroubleKind::kDiverged);
+  if (has_read_batches && !names_producers)
+    co_return co_await CountByContents(reader, partition, start, end, source, count);
+  SLIP_CO_RETURN_IF_ERROR(read);
   if (!last.empty()) count.last = LastRecordOf(RecordBatchView(last));
   co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition,
-                                            const RestoreCheckpoint& checkpoint) {
+                                            const RestoreCheckpoint& checkpoint, AppendSource source) {
   const AppendCheckpoint& append = *checkpoint.append;
   if (checkpoint.next.target == Offset{0}) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
-  if (start > append.first_batch)
-    co_return AppendIsSpoiled(absl::StrCat("the target has deleted appended records: they began at offset ",
-                                           append.first_batch.value, ", and its log starts at ", start.value));
+  if (start > append.first_batch) co_return HasDeletedAppended(append.first_batch, start);
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition, append.counted_to));
   if (end < append.counted_to) co_return HasLostAppended(append.counted_to);
   AppendCount count;
   count.producer.producer_id = checkpoint.producer.producer_id;
-  const VisitTargetBatch take = [&](const RecordBatchView& batch) { return count.Take(batch); };
+  bool names_producers = false;
+  const VisitTargetBatch take = [&](const RecordBatchView& batch) {
+    names_producers = names_producers || batch.producer_id() >= 0;
+    return count.Take(batch);
+  };
   SLIP_CO_RETURN_IF_ERROR(co_await ReadTargetBatches(reader, partition, append.first_batch, append.counted_to, take));
+  if (!names_producers) {
+    SLIP_CO_ASSIGN_OR_RETURN(const MatchedAppend matched,
+                             co_await MatchAppended(source, reader, partition, append.first_batch, append.counted_to));
+    count.records = matched.records;
+  }
   if (count.records == checkpoint.next.target.value) co_return absl::OkStatus();
   co_return AppendIsSpoiled(
       absl::StrCat("the target has ", count.records, " of the ", checkpoint.next.target.value, " appended records"));

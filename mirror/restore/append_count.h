@@ -11,6 +11,7 @@
 #include "fetcher/client/record_fingerprint.h"
 #include "fetcher/client/same_topic.h"
 #include "mirror/notes/restore_checkpoint.h"
+#include "mirror/restore/append_match.h"
 
 namespace slipstream {
 
@@ -33,12 +34,14 @@ struct AppendCount {
 };
 
 // Both read uncommitted records. Errors that may pass are kUnavailable, and TroubleKind::kDiverged marks a final one.
+// They read `source` only if none of the target's batches names a producer.
 
 // Counts on from the checkpoint to the end of the leader's log, and waits until the followers have that.
-asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition, AppendCount& count);
+asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition, AppendCount& count,
+                                                 AppendSource source);
 // Reads all batches from the append's first to its last, and checks that each of its records is there once, in order.
 asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition,
-                                            const RestoreCheckpoint& checkpoint);
+                                            const RestoreCheckpoint& checkpoint, AppendSource source);
 
 // Copies keep their timestamps. So those whose checkpoints are gone show as records as old as the ones to append.
 struct CopySearch {

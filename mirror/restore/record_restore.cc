@@ -26,6 +26,10 @@ absl::Status NotOnlyRestored(absl::string_view how) {
       how, ". A producer may still write there: stop it, and restore under another name with --topic-prefix"));
 }
 
+absl::Status HasOthersBelow(Offset end) {
+  return NotOnlyRestored(absl::StrCat("below offset ", end.value, " it has other records than the restore wrote"));
+}
+
 bool AreAppended(const RestoredPartitions& partitions) {
   return !partitions.empty() && partitions.begin()->second.checkpoint.append.has_value();
 }
@@ -174,7 +178,8 @@ asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
     at_target.push_back(AppendCount::AtCheckpoint(partition->checkpoint));
   }
   const auto count_on = [&](size_t i) {
-    return CountAppendedSince(target_.uncommitted_reader(), sought[i]->copy.target, at_target[i]);
+    return CountAppendedSince(target_.uncommitted_reader(), sought[i]->copy.target, at_target[i],
+                              {io_, source_, sought[i]->copy.source, sought[i]->start});
   };
   const std::vector<absl::Status> read = co_await AskEachIndex(io_, sought.size(), kAppendsReadAtOnce, count_on);
   std::vector<RecordCount> counts;
@@ -223,6 +228,7 @@ absl::Status RecordRestore::CheckSameTopic(const RestoredPartition& partition) c
 
 asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end) {
   const TopicPartition& name = partition.copy.target;
+  without_producer_.erase(&partition);
   SLIP_CO_RETURN_IF_ERROR(CheckSameTopic(partition));
   if (!end.ok()) co_return end.status();
   std::optional<ProducerStamp> after_last;
@@ -230,14 +236,24 @@ asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partiti
     SLIP_CO_ASSIGN_OR_RETURN(after_last, co_await ReadNextProducer(target_.reader(), name, *end));
   }
   if (partition.checkpoint.ExplainsEnd(*end, after_last)) co_return absl::OkStatus();
-  co_return NotOnlyRestored(absl::StrCat("below offset ", end->value, " it has other records than the restore wrote"));
+  if (!after_last || after_last->producer_id >= 0) co_return HasOthersBelow(*end);
+
+  // If the restore's first batch names no producer either, the target hides them. Another record would shift the count.
+  SLIP_CO_ASSIGN_OR_RETURN(const bool is_named,
+                           co_await NamesProducerBelow(target_.reader(), name, partition.checkpoint.first + 1));
+  if (is_named) co_return HasOthersBelow(*end);
+  without_producer_.insert(&partition);
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> RecordRestore::CheckCount(const RecordCount& count) {
+  const bool is_only_proof = without_producer_.contains(count.partition);
+  if (is_only_proof && absl::IsOutOfRange(count.status)) co_return HasOthersBelow(count.target_end);
   if (!count.status.ok() || !count.last) co_return JudgeCount(count, std::nullopt);
   SLIP_CO_ASSIGN_OR_RETURN(
       const std::optional<LastRecord> last,
       co_await ReadLastCommitted(target_.reader(), count.partition->copy.target, count.target_end));
+  if (is_only_proof && CompareContents(last, count.last) != Sameness::kSame) co_return HasOthersBelow(count.target_end);
   co_return JudgeCount(count, last);
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "mirror/records/record_pumps.h"
@@ -57,6 +58,7 @@ class RecordRestore final : private RecordPumps::Owner {
   const bool appends_;
   RecordPumps pump_;
   Lost lost_;
+  std::set<const RestoredPartition*> without_producer_;  // the target does not say who wrote their batches
   InterruptibleSleep pause_;
   absl::Status reported_;  // why nothing was written
   bool wants_refresh_ = false, has_copied_ = false;
