@@ -16,6 +16,10 @@ bool MayRefuseSetting(KafkaError error) {
          error == KafkaError::kInvalidRequest;
 }
 
+bool AsksForCompaction(const CreatableTopicConfig& setting) {
+  return setting.name == kCleanupPolicy && IsCompacting(setting.value.value_or(""));
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<DescribedSettings>> ReadTopicDefaults(Admin& target, CreatableTopic example) {
@@ -50,7 +54,8 @@ absl::StatusOr<std::vector<CreatableTopicConfig>> SettingsOfNewCopy(const Descri
 
 bool DropSomeSettings(CreatableTopic& topic, const std::string& refusal) {
   const auto drop = [&](const auto& is_dropped) {
-    return std::erase_if(topic.configs, [&](const auto& setting) { return is_dropped(setting.name); }) > 0;
+    const auto goes = [&](const auto& setting) { return is_dropped(setting.name) && !AsksForCompaction(setting); };
+    return std::erase_if(topic.configs, goes) > 0;
   };
   std::string named;  // the longest, because "delete.retention.ms" contains "retention.ms"
   for (const auto& setting : topic.configs)

@@ -24,7 +24,8 @@ absl::StatusOr<std::vector<CreatableTopicConfig>> SettingsOfNewCopy(const Descri
                                                                     const SettingRules& rules);
 
 // Removes settings from a topic that the target has refused with these words. First goes the setting that the refusal
-// names, and last the cleanup policy. Returns false if none is left to drop.
+// names, and last the cleanup policy. A policy that compacts stays: without it the copy would lose keys by their age,
+// and some targets cannot add it later. Returns false if none is left to drop.
 bool DropSomeSettings(CreatableTopic& topic, const std::string& refusal);
 
 struct TopicCreation {

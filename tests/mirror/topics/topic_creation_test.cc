@@ -59,5 +59,15 @@ TEST(DropSomeSettings, DropsTheNamedOneFirstAndThePolicyLast) {
   EXPECT_THAT(last_ones, ElementsAre("3segment.ms", "2segment.ms", "1cleanup.policy", "0"));
 }
 
+TEST(DropSomeSettings, NeverDropsCompaction) {
+  for (const char* policy : {"compact", "compact,delete"}) {
+    CreatableTopic topic;
+    topic.configs = {{"retention.ms", "1"}, {"cleanup.policy", policy}};
+    EXPECT_TRUE(DropSomeSettings(topic, "cleanup.policy is not allowed"));
+    EXPECT_FALSE(DropSomeSettings(topic, "cleanup.policy is not allowed"));
+    EXPECT_EQ(topic.configs.at(0).value, policy);
+  }
+}
+
 }  // namespace
 }  // namespace slipstream
