@@ -86,7 +86,7 @@ void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<Mirror
     return StopPartition(partition, absl::IsOutOfRange(gap) ? MirrorState::kGap : MirrorState::kDiverged, gap);
   ReportDoubles(partition, *position);
   Of(partition).found = *position;
-  if (IsWritable(partition.target.topic)) return Begin(partition);
+  if (IsWritable(partition.target.topic) && !awaiting_settings_.contains(partition.source)) return Begin(partition);
   if (searches_.EvidenceOf(partition) == CopyEvidence::kCopy) clusters_.WantRefresh();  // which prepares the topic
 }
 
@@ -227,7 +227,22 @@ bool CopyControl::StopLoop(MirroredPartition& partition) {
   return true;
 }
 
+bool CopyControl::RetryAfterSettings(MirroredPartition& partition, const absl::Status& why) {
+  constexpr int kRetriesMax = 2;  // the leader learns of a new limit after the controller
+  if (TroubleOf(why) != TroubleKind::kRecordTooLarge || partition.state() != MirrorState::kRunning) return false;
+  Controlled& controlled = Of(partition);
+  if (std::exchange(controlled.too_large_at, partition.target_end) != partition.target_end) controlled.size_retries = 0;
+  if (controlled.size_retries == kRetriesMax) return false;
+
+  ++controlled.size_retries;
+  awaiting_settings_.insert(partition.source);
+  LookForPosition(partition, {.why = why});
+  clusters_.WantRefresh();
+  return true;
+}
+
 void CopyControl::StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) {
+  if (RetryAfterSettings(partition, why)) return;
   Detach(partition);
   partition.BecomeTroubled(state, why);
   if (!partition.IsNewsToUser(why)) return;

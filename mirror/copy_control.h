@@ -45,10 +45,15 @@ class CopyControl final : private RecordPumps::Owner, private CheckpointKeeper::
   void SetWritable(const std::string& topic, bool is_writable);
   bool IsWritable(const std::string& topic) const { return writable_.contains(topic); }
   bool AwaitsTopic(MirroredPartition& partition) {
-    return partition.state() == MirrorState::kFindingPosition && Of(partition).found;
+    return partition.state() == MirrorState::kFindingPosition && Of(partition).found &&
+           !awaiting_settings_.contains(partition.source);
   }
   const std::optional<MirrorPosition>& FoundPosition(const MirroredPartition& partition) { return Of(partition).found; }
   void Begin(MirroredPartition& partition);
+  // The target has refused a record of these as too large. They wait until their topic's settings are compared, which
+  // may raise the limit.
+  const std::set<TopicPartition>& awaiting_settings() const { return awaiting_settings_; }
+  void OnSettingsCompared(const TopicPartition& partition) { awaiting_settings_.erase(partition); }
 
   // Stops fetching a running partition for a repair. The hold ends with Release, or when anything else detaches or
   // pauses the partition.
@@ -86,12 +91,16 @@ class CopyControl final : private RecordPumps::Owner, private CheckpointKeeper::
     const MirroredPartition& partition;
     std::optional<MirrorPosition> found;
     Holding hold = Holding::kNone;
+    Offset too_large_at = {};  // the target's log end offset when it last refused a record as too large
+    int size_retries = 0;      // at that offset
     bool is_to_pause = false;  // the user wants it so, also after another mirror of the group has had it
     bool was_in_loop = false;  // or perhaps; it resumes by itself when that is over
     bool is_leaving = false;   // for another mirror of the group
   };
 
   Controlled& Of(const MirroredPartition& partition);
+  // Returns true if the partition tries a record that was too large again, instead of stopping.
+  bool RetryAfterSettings(MirroredPartition& partition, const absl::Status& why);
   bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) override {
     return checkpoints_.MaySendEpoch(partition, epoch);
   }
@@ -129,6 +138,7 @@ class CopyControl final : private RecordPumps::Owner, private CheckpointKeeper::
   // New copies that are noted, and wait for TombstoneWatch::AwaitsFirstTime.
   std::map<TopicPartition, MirroredPartition*> without_time_;
   std::set<std::string> writable_, looped_;
+  std::set<TopicPartition> awaiting_settings_;
   VisitPace leaders_pace_;
   bool has_new_flows_ = false;  // since UseLeaders
   bool awaits_pace_ = false;    // UseLeadersLater runs

@@ -228,7 +228,7 @@ asio::awaitable<absl::Status> TopicPreparer::GiveSettings(JudgedTopics& topics, 
   for (const auto& [from, topic] : topics) {
     const std::string& to = topic.to;
     const bool is_new = !has_settings_.contains(to);
-    if (!topic.may_change() || !(is_new || are_due)) continue;
+    if (!topic.may_change() || !(is_new || are_due || topic.has_refused_record)) continue;
     const bool wants_settings =
         config_.copy_settings || (is_new && topics_.HasCreated(to)) || !settings_.CheckRetention(to).ok();
     if (!wants_settings) continue;
@@ -314,6 +314,9 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   const bool are_idle = control_.searches().all_have_ended();
   const bool all_have_begun = all_are_compared && (membership == nullptr || has_share) && are_idle;
   JudgedTopics judged = co_await Judge(topics);
+  const std::set<TopicPartition> refused = control_.awaiting_settings();
+  for (const TopicPartition& partition : refused)
+    if (judged.contains(partition.topic)) judged.at(partition.topic).has_refused_record = true;
 
   bool has_new = false;
   for (const auto& [from, topic] : judged) {
@@ -328,12 +331,20 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
     }
   }
 
+  const bool are_searching = !are_idle || !control_.searches().all_have_ended();
+
   // Before the first record is copied, because the settings decide whether it keeps its timestamp.
   const bool has_others = membership != nullptr && membership->has_others();
   const absl::Status synced = co_await GiveSettings(judged, settings_are_due, has_others);
   if (IsRetriable(synced)) {
     if (settings_are_due) CompareSettingsSoon();
     co_return synced;
+  }
+  for (const TopicPartition& partition : refused) {
+    // A topic gets no settings before all its partitions are compared.
+    const auto topic = judged.find(partition.topic);
+    const bool is_open = topic != judged.end() && topic->second.partitions.Has(CopyEvidence::kUnknown);
+    if (!is_open || !are_searching) control_.OnSettingsCompared(partition);
   }
 
   // The note of origin is the claim's sign of life, so it follows at once.

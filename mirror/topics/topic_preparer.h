@@ -46,7 +46,8 @@ class TopicPreparer {
     std::string to;  // its name at the target
     Ownership owner = Ownership::kUndecided;
     TopicEvidence partitions;
-    absl::Status waits_for;  // why its records wait for another call of Prepare
+    absl::Status waits_for;           // why its records wait for another call of Prepare
+    bool has_refused_record = false;  // so its settings are compared now
 
     bool may_change() const { return MayChangeTopic(owner, partitions); }
     bool may_begin() const { return MayWriteRecords(owner) && waits_for.ok(); }
