@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/check.h"
+#include "log/trouble.h"
 #include "mirror/position/gap_rule.h"
 #include "mirror/position/key_mark_group.h"
 #include "mirror/position/repair_header.h"

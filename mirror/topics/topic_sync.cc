@@ -47,6 +47,19 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
     if (!target_.metadata().topics.contains(to)) missing.push_back(from);
   if (missing.empty()) defaults_while_throttled_.reset();
   if (missing.empty() || target_.awaits_quota()) co_return false;
+
+  const absl::StatusOr<bool> changed = co_await CreateMissing(missing, topics);
+  if (!absl::IsUnimplemented(changed.status())) co_return changed;
+  // A cluster lacks a request. The topics that the target has are still copied.
+  for (const std::string& from : missing)
+    ReportOnce(topics.at(from),
+               absl::FailedPreconditionError(absl::StrCat("topic ", topics.at(from), " is not created at the target: ",
+                                                          changed.status().message(), "; create it there yourself")));
+  co_return false;
+}
+
+asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateMissing(std::vector<std::string> missing,
+                                                               const MirroredTopics& topics) {
   // Reading the defaults uses the quota too, so it would take what has just come back.
   std::optional<DescribedSettings> defaults = std::exchange(defaults_while_throttled_, std::nullopt);
   if (!defaults) {

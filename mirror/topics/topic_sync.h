@@ -45,6 +45,7 @@ class TopicSync {
   absl::Status RefusalOf(const std::string& topic_at_target) const;
 
  private:
+  asio::awaitable<absl::StatusOr<bool>> CreateMissing(std::vector<std::string> missing, const MirroredTopics& topics);
   CreatableTopic CreationOf(const std::string& from, const std::string& to) const;  // without settings
   // Reports the topics that the source does not describe.
   absl::StatusOr<std::vector<CreatableTopic>> PlanCreations(const std::vector<DescribeConfigsResult>& described,

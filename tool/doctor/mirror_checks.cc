@@ -138,7 +138,18 @@ class MirrorCheckup {
         if (settings.contains(topic.source)) topic.source_settings = std::move(settings.at(topic.source));
       co_return absl::OkStatus();
     });
-    if (!asked.ok()) ReportSilence(source_, "topic settings", asked);
+    if (!asked.ok() && !absl::IsUnimplemented(asked)) return ReportSilence(source_, "topic settings", asked);
+
+    std::vector<std::string> missing, existing;
+    for (const MovedTopic& topic : topics_)
+      if (!topic.source_settings && !with_forbidden_settings_.contains(topic.source))
+        (topic.is_missing() ? missing : existing).push_back(topic.source);
+    constexpr char kUndescribed[] = "the cluster does not describe the settings of ";
+    if (!missing.empty())
+      source_.Fail("settings", kUndescribed, ListTopics(missing),
+                   ", so the mirror creates no copy. Create it at the target yourself");
+    if (!existing.empty())
+      source_.Warn("settings", kUndescribed, ListTopics(existing), ", so the copy may keep less, and cannot be proven");
   }
 
   void PlanTarget() {
@@ -146,6 +157,9 @@ class MirrorCheckup {
         target_.AskAdmin([&](Admin& admin) { return TryTarget(target_.io(), admin, config_, topics_); });
     const bool has_missing = std::ranges::any_of(topics_, &MovedTopic::is_missing);
     if (ReportTrialEffects()) return;
+    if (has_missing && absl::IsUnimplemented(tried))
+      return target_.Fail("create", "the mirror cannot create the missing copies: ", tried.message(),
+                          ". Create them yourself");
     if (!tried.ok()) return ReportSilence(target_, has_missing ? "create" : "topic settings", tried);
     if (has_missing) ReportCreation();
     ForecastCopies(config_, topics_);
@@ -252,6 +266,8 @@ class MirrorCheckup {
       source_.Fail("settings", "this client may not see the settings of ", ListTopics(refused),
                    ", with which copies are created: ",
                    HowToAllow(source_.address(), source_.security(), {NameOf(operation)}, {.names = refused}));
+    for (const auto& [operation, refused] : rights.refused)
+      with_forbidden_settings_.insert(refused.begin(), refused.end());
     CheckGroups(source_, {kOriginsGroup}, /*describe=*/true);
   }
 
@@ -279,6 +295,18 @@ class MirrorCheckup {
                       .text = rights.are_reported ? absl::StrCat("allowed for all copies that are there: ", there)
                                                   : "this cluster does not tell clients what they may do"});
     hidden_ = {rights.hidden.begin(), rights.hidden.end()};
+    // Kafka gives no producer id to a client that may not write, which is reported already.
+    if (!copies.empty() && hidden_.empty() && !rights.refused.contains(AclOperation::kWrite)) CheckProducerId();
+  }
+
+  // The check `requests` names a cluster that lacks the request.
+  void CheckProducerId() {
+    const absl::Status given = target_.AskAdmin([](Admin& admin) -> asio::awaitable<absl::Status> {
+      const absl::StatusOr<ProducerStamp> producer = co_await admin.NewProducerId(BrokerId());
+      co_return producer.status();
+    });
+    if (absl::IsFailedPrecondition(given))
+      target_.Fail("write", given.message(), ". Mirror and restore need an idempotent producer");
   }
 
   void ReportCreation() {
@@ -349,7 +377,8 @@ class MirrorCheckup {
   const FollowConfig way_to_source_, way_to_target_;
   ClusterCheckup source_, target_;
   std::vector<MovedTopic> topics_;
-  std::set<std::string> hidden_;  // copies that this client may not describe
+  std::set<std::string> with_forbidden_settings_;  // topics of the source
+  std::set<std::string> hidden_;                   // copies that this client may not describe
 };
 
 }  // namespace
