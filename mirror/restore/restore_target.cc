@@ -54,6 +54,13 @@ asio::awaitable<absl::Status> RestoreTarget::Open(bool only_looks) {
   co_return absl::OkStatus();
 }
 
+asio::awaitable<void> RestoreTarget::ReadUnlistedCheckpoints() {
+  if (!checkpoints_.empty()) co_return;
+  const std::string group = kRestoreCheckpointsGroup;
+  const NotesOfGroup read = co_await notes_.Read(group);
+  if (read.state() == NotesState::kFound) KeepPresent(RestoreCheckpointsIn(*read.notes));
+}
+
 void RestoreTarget::Close() {
   cluster_.Close();
   admin_.Close();

@@ -26,6 +26,8 @@ class RestoreTarget {
   // Finds the cluster, and reads the checkpoints of its present topics. With `only_looks` it asks for them only if
   // their group is listed: the first question for a coordinator creates __consumer_offsets.
   asio::awaitable<absl::Status> Open(bool only_looks);
+  // Asks once by name if Open has found none, because some clusters list only groups with members. Ignores errors.
+  asio::awaitable<void> ReadUnlistedCheckpoints();
   void Close();
   asio::awaitable<absl::Status> Refresh();
   // Runs `step` until its result is not retriable, with fresh metadata. Tells the user if that takes 5 seconds.

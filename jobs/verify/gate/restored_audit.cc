@@ -19,6 +19,10 @@ asio::awaitable<absl::Status> AskAboutRestoreOrder(TaskGroup& tasks, const Clien
                                                    const RestorePlan& plan, const RestoreOrder& order,
                                                    AuditFacts& facts) {
   SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target.Open(/*only_looks=*/true)));
+  // A cluster without any of the topics is not asked by name, which would create its __consumer_offsets.
+  const auto is_there = [&](const auto& topic) { return target.metadata().topics.contains(topic.second.target); };
+  if (std::ranges::any_of(order.topics, is_there)) co_await target.ReadUnlistedCheckpoints();
+
   RestoredPartitions partitions;
   for (const auto& [from, end] : order.ends) {
     const TopicPartition to{order.topics.at(from.topic).target, from.partition};
