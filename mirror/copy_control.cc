@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/check.h"
+#include "log/debug_log.h"
 #include "log/trouble.h"
 #include "mirror/position/gap_rule.h"
 #include "mirror/position/key_mark_group.h"
@@ -236,6 +237,7 @@ bool CopyControl::RetryAfterSettings(MirroredPartition& partition, const absl::S
   if (controlled.size_retries == kRetriesMax) return false;
 
   ++controlled.size_retries;
+  SLIP_DEBUG("retry", partition.source.ToString(), ": a record is too large, so the topic's settings are compared");
   awaiting_settings_.insert(partition.source);
   LookForPosition(partition, {.why = why});
   clusters_.WantRefresh();

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/debug_log.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 
@@ -57,6 +58,8 @@ asio::awaitable<absl::StatusOr<Admin::SettingChanges>> SendChanges(const SendSet
   for (const AlterConfigsResourceResponse& result : *results) {
     const KafkaError error = result.error_code;
     const auto sent = changes.find(result.resource_name);
+    SLIP_DEBUG("decision", "change of the settings of topic ", result.resource_name, ": ",
+               WordsOfRefusal(error, result.error_message));
     if (error == KafkaError::kNone || sent == changes.end()) continue;
     if (sent->second.size() > 1 && !IsRetriable(error) && error != KafkaError::kTopicAuthorizationFailed)
       to_split.insert(*sent);

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "log/debug_log.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 
@@ -81,6 +82,9 @@ asio::awaitable<absl::StatusOr<std::vector<TopicCreation>>> CreateWithAcceptedSe
     for (const CreatableTopicResult& result : *results) {
       auto topic = asked.extract(result.name);
       if (topic.empty()) continue;
+      SLIP_DEBUG("decision", only_check ? "trial of topic " : "creation of topic ", result.name, " with ",
+                 topic.mapped().configs.size(), " settings: ", KafkaErrorName(result.error_code), " ",
+                 result.error_message.value_or(""));
       if (MayRefuseSetting(result.error_code) && DropSomeSettings(topic.mapped(), result.error_message.value_or("")))
         topics.push_back(std::move(topic.mapped()));
       else
