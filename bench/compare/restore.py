@@ -5,8 +5,9 @@
   ranges   a generated backup of 3,000 partitions and 102 minutes, each with one record, into a log dir on the disk; --beside applies to it
   week     a generated backup of 1,000 partitions and a week, with ten million ranges. Generating it takes minutes, so it stays in
            build/compare (2 GB). The target is `lead`
+  month    the plans for 1 and for 100 topics, each with one partition and a retention of three days, from a generated backup of a month (1 GB)
 
-ranges and week run once.
+ranges, week and month run once.
 """
 
 import argparse
@@ -26,13 +27,15 @@ from bench.compare.copies import GB, MB, add_common_arguments, mirror_command, p
 from bench.compare.figures import Figures, in_turn
 from bench.compare.json_batches import json_batches
 from tests.backup.s3_server import S3Server
-from tests.support.program_runs import program, wait_until
+from tests.support.program_runs import Lead, program, wait_until
 
-CASES = ("cluster", "ranges", "week")
+CASES = ("cluster", "ranges", "week", "month")
 PARTITIONS, BATCH_BYTES = 8, 100_000
 BUCKET = "bucket"
 PREFIX = "{prefix}"  # each run fills it in
-WEEK_MINUTES = 7 * 24 * 60
+DAY_MINUTES = 24 * 60
+WEEK_MINUTES = 7 * DAY_MINUTES
+GENERATED_CLUSTER_ID = "AAAAAAAAQACAAAAAAAAAAg"  # as in long_backup.cc
 
 
 def measure_cluster(options: argparse.Namespace, directory: pathlib.Path, figures: Figures) -> None:
@@ -108,6 +111,25 @@ def measure_week(directory: pathlib.Path, target: Broker, figures: Figures) -> N
         raise SystemExit(f"the restore has written {records} records instead of {1000 * WEEK_MINUTES}")
 
 
+def measure_month(directory: pathlib.Path, backup: pathlib.Path, figures: Figures) -> None:
+    """The target is the cluster of the backup, where each topic was deleted and created again."""
+    (log_dir := directory / "month").mkdir()
+    (log_dir / "meta.properties").write_text(f"version=1\nnode.id=1\ncluster.id={GENERATED_CLUSTER_ID}\n")
+    requests = {"a restore point": ["--topic-prefix", "copy."], "--append": ["--append", "--last-deletion"],
+                "a range of the whole month": ["--topic-prefix", "copy.", "--from-time", "2020-01-01 00:00", "--to-time", "1h ago"]}
+    lead = Lead(directory, log_dir)
+    try:
+        for number in range(100):
+            lead.client.create(f"shop.events.{number}")
+            lead.client.set(f"shop.events.{number}", "retention.ms", int(time.time() - backup.stat().st_mtime + 60 * WEEK_MINUTES) * 1000)
+        for name, flags in requests.items():
+            for topics, pattern in (("1 topic", "shop.events.0"), ("100 topics", "shop.*")):
+                command = [program(), "restore", backup, "--target", lead.address, "--topic", pattern, "--dry-run", *flags]
+                figures.add(["a month", f"plan of {name}, {topics}"], *measure_run(directory, command))
+    finally:
+        lead.kill()
+
+
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     add_common_arguments(parser, CASES)
     parser.add_argument("--mb", type=float, default=1000, help="size of the topic in the case cluster (default: 1000)")
@@ -130,6 +152,8 @@ def main(options: argparse.Namespace) -> None:
         if "week" in cases:
             with lead_broker(directory, program()) as target:
                 measure_week(directory, target, costs)
+        if "month" in cases:
+            measure_month(directory, generated_backup(100, 30 * DAY_MINUTES, 1, 3 * DAY_MINUTES), costs)
     system = f"{os.cpu_count()} cores shared by all"
     rates.report(f"{options.mb:g} MB, {PARTITIONS} partitions, JSON in batches of 100 KB, loopback, {system}, median of {options.rounds}")
     costs.report(f"backups in a directory, {system}, one run")

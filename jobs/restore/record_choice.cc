@@ -97,7 +97,7 @@ class RecordChooser {
   absl::Status NameLeftOut(const std::string& name, const ReachedTopic& topic) {
     PartitionRanges below;  // of the partitions whose range may begin before their first stored offset
     for (const auto& [partition, range] : topic.stored)
-      if (MayBeginBelow(range.from) && choice_.ranges.at(partition).from == range.from)
+      if (MayBeginBelow(range.from) && (!reaches_back_ || choice_.ranges.at(partition).from == range.from))
         below[partition] = {Offset{0}, range.from};
     if (below.empty()) return absl::OkStatus();
     SLIP_RETURN_IF_ERROR(topic.damage);

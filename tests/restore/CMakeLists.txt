@@ -3,3 +3,4 @@ slipstream_python_test(restore_commands 20 MODULES test_to_cluster test_damage t
 slipstream_python_test(restore_proof 30 MODULES test_proof LABELS all)
 slipstream_python_test(restore_append 30 MODULES test_append test_parts LABELS all)
 slipstream_python_test(restore_append_choice 30 MODULES test_append_choice LABELS all)
+slipstream_python_test(restore_model 25 MODULES test_model LABELS all)

@@ -2,6 +2,7 @@
 
 import itertools
 import re
+import shlex
 from functools import partial
 
 from tests.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, WEEK_MS, AppendTestCase, old
@@ -66,6 +67,16 @@ class AccidentTest(AppendTestCase):
         self.append("--accept-gaps")
         self.assertEqual(self.values(), old([*range(30, 40), *range(20)]))
 
+    def test_a_pattern_names_the_topics_that_nobody_created_again(self):
+        self.cluster.create("payments")
+        self.write(range(5), topic="payments")
+        self.lose_topic(count=10)
+        self.cluster.delete("payments")
+        self.back_up()
+        advice = re.search("topic payments was deleted, and is left out .* (--at '.*')", self.append("--topic", ".*s").stderr)[1]
+        self.restore("--topic", "payments", "--exclude", "orders", *shlex.split(advice))
+        self.assertEqual((self.values(), self.values(topic="payments")), (["new", *old(range(10))], old(range(5))))
+
     def test_a_second_deletion_leads_to_the_first(self):
         self.write(range(20))
         first = self.back_up()
@@ -120,7 +131,32 @@ class RefusalTest(AppendTestCase):
     def test_a_topic_that_was_compacted_needs_another_name(self):
         self.cluster.set("orders", "cleanup.policy", "compact")
         self.lose_topic()
-        self.assertIn("old values would replace newer ones", self.append(expected=EXIT_CANNOT_START).stderr)
+        self.back_up()
+        for policy in ("delete", "compact"):
+            self.cluster.set("orders", "cleanup.policy", policy)
+            advice = re.search("old values would replace newer ones.* (--at '.*')", self.append(expected=EXIT_CANNOT_START).stderr)[1]
+            self.assertIn("100 records", self.restore("--topic-prefix", policy, *shlex.split(advice)).stdout)
+
+    def test_lost_settings_and_an_early_deletion_are_named(self):
+        self.cluster.set("orders", "retention.ms", -1)
+        self.lose_topic(age_ms=WEEK_MS - HOUR_MS)
+        self.cluster.set("orders", "retention.ms", WEEK_MS)
+        warnings = self.append("--dry-run").stderr
+        self.assertIn(f"retention.ms=-1 (now {WEEK_MS})", warnings)
+        self.assertIn("may delete the first appended records within", warnings)
+        self.cluster.set("orders", "retention.ms", -1)
+        self.assertEqual(self.append().complaints, [])
+
+    def test_only_a_limit_for_timestamps_refuses_a_late_record(self):
+        for number, hours in enumerate((2, 9, 1)):
+            self.write([number], age_ms=hours * HOUR_MS)
+        self.lose_topic(count=0)
+        for name in ("retention.ms", "message.timestamp.before.max.ms"):
+            self.cluster.set("orders", name, 5 * HOUR_MS)
+        self.assertRegex(self.append(expected=EXIT_CANNOT_START).stderr, "would refuse .* until they are appended")
+        self.cluster.set("orders", "message.timestamp.before.max.ms", WEEK_MS)
+        self.append("--from-time", "4h ago")
+        self.assertEqual(self.values(), ["new", *old(range(3))])
 
     def test_a_copy_needs_a_range_and_a_stopped_mirror(self):
         self.write(range(20))
@@ -132,7 +168,8 @@ class RefusalTest(AppendTestCase):
         self.assertIn("--from-offset 0", self.append(expected=EXIT_CANNOT_START).stderr)
         self.assertIn("copy of a running mirror", self.append("--to-offset", 3, expected=EXIT_CANNOT_START).stderr)
         self.assertEqual(mirror.terminate(), EXIT_DONE)
-        self.append("--to-offset", 3)
+        self.assertIn("already has records", self.append("--to-offset", 3, expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("may get records twice", self.append("--from-offset", 0, "--to-offset", 3).stderr)
         self.assertEqual(self.values(), old([*range(20), *range(3)]))
 
     def test_nothing_is_written_without_notes_or_with_damage(self):

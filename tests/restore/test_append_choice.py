@@ -337,16 +337,25 @@ class CopiesTest(AppendTestCase):
         self.assertIn("nothing to append", self.append(expected=EXIT_CANNOT_START).stderr)
         self.check_once()
 
-    def test_copies_without_notes_are_named(self):
+    def test_copies_without_notes_stop_the_append(self):
         self.write_new()
         self.assertNotIn("twice", self.append().stderr)
         self.cluster.delete_group(NOTES_GROUP)
-        self.assertIn("orders-0 may get records twice: its offset 41 ", self.append("--dry-run").stderr)
+        self.assertIn("orders-0 already has records of this append: its offset 41 ", self.append(expected=EXIT_CANNOT_START).stderr)
         self.back_up()
         self.create_empty()
         self.assertNotIn("twice", self.restore("--to-offset", 30).stderr)
         self.cluster.delete_group(RESTORE_NOTES_GROUP)
-        self.assertIn("orders-0 may get records twice: its offset 0 ", self.append("--from-offset", 0, "--dry-run").stderr)
+        self.assertIn("orders-0 already has records of this append: its offset 0 ",
+                      self.append("--from-offset", 0, "--dry-run", expected=EXIT_CANNOT_START).stderr)
+
+    def test_other_records_of_the_same_age_only_cause_a_warning(self):
+        self.write(range(40, 50), age_ms=2 * HOUR_MS)
+        self.back_up()
+        self.create_empty()
+        self.write(range(50, 60), age_ms=HOUR_MS)
+        self.assertIn("orders-0 may get records twice: its offset 0 ", self.append("--from-offset", 0).stderr)
+        self.check_once(*old(range(40, 60)))
 
     def test_a_search_for_copies_that_ends_early_says_so(self):
         for _ in range(20):

@@ -5,7 +5,7 @@ import time
 
 from tests.restore.appends import HOUR_MS, AppendTestCase, old
 from tests.support.api_keys import PRODUCE
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP
 
 
 class RangeTest(AppendTestCase):
@@ -28,6 +28,46 @@ class RangeTest(AppendTestCase):
                 place = None if appends else (sum(each < 25 for each in numbers), "")
                 self.assertEqual(self.cluster.committed("billing").get((name, 0)), place)
         self.assertIn("no records for --from-offset 50", self.restore("--from-offset", 50, "--topic-prefix", "x", expected=EXIT_CANNOT_START).stderr)
+
+    def test_a_start_that_reaches_back_resumes_and_places_groups(self):
+        self.write(range(60))
+        self.cluster.commit("billing", "orders", 0, 45)
+        self.back_up()
+        self.cluster.delete_records("orders", 0, 40)
+        self.back_up()
+        self.cluster.delete("orders")
+        self.kill_after_write(2, "--from-offset", 5)
+        self.assertEqual(self.restore("--from-offset", 5).complaints, [])
+        self.assertEqual((self.values(), self.cluster.group_offsets("billing")), (old(range(5, 60)), {("orders", 0): 40}))
+
+    def test_a_range_that_begins_in_an_earlier_copy_is_no_success(self):
+        self.cluster.create("other")
+        self.write(range(30))
+        self.back_up()
+        self.cluster.delete_records("orders", 0, 10)
+        self.back_up("--topic", "other")
+        self.back_up()
+        flags = ("--topic-prefix", "copy.", "--from-offset", 4)
+        self.assertRegex(self.restore(*flags, expected=EXIT_GAP).stderr, "up to 6 records of this range .* --at")
+        self.restore(*flags, "--accept-gaps")
+        self.assertEqual(self.values(topic="copy.orders"), old(range(10, 30)))
+
+    def test_a_start_before_the_backup_is_named(self):
+        self.write(range(30))
+        self.cluster.delete_records("orders", 0, 10)
+        self.back_up()
+        for start, warns in ((("--from-time", "1h ago"), True), (("--from-offset", 9), True), (("--from-offset", 0), False)):
+            self.assertEqual("below offset 10" in self.restore("--topic-prefix", "copy.", "--dry-run", *start).stderr, warns, start)
+
+    def test_a_late_start_warns_of_compacted_topics_that_it_does_not_name(self):
+        self.cluster.create("_schemas")
+        self.cluster.set("_schemas", "cleanup.policy", "compact")
+        self.write([0], topic="_schemas", age_ms=3 * HOUR_MS)
+        self.write([0])
+        self.back_up()
+        for topic, start, warns in ((".*", "2h ago", True), (".*", "4h ago", False), ("_schemas", "2h ago", False)):
+            run = self.restore("--topic-prefix", "copy.", "--dry-run", "--topic", topic, "--from-time", start)
+            self.assertEqual("topic _schemas is compacted" in run.stderr, warns, str(run))
 
     def write_hours_ago(self, hours):
         """The records of 3 hours ago have the numbers 30 to 39."""
