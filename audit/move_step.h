@@ -12,7 +12,7 @@ struct MoveStep {
   // They settle it, in this order. Each is one line for a shell, with every name passed through QuoteForShell.
   std::vector<std::string> commands = {};
   std::vector<std::string> topics = {}, groups = {};  // all that it is about, by the source's names
-  // Only the user can settle it, such as by stopping a consumer. The commands then show where, and change nothing.
+  // The user has to act or decide, such as by stopping a consumer. So a script must not run the commands.
   bool is_manual = false;
 };
 

@@ -11,6 +11,7 @@
 #include "broker/requests/txn_markers_handler.h"
 #include "link/topics/noted_origins.h"
 #include "link/topics/source_settings.h"
+#include "log/debug_log.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -89,6 +90,7 @@ asio::awaitable<absl::Status> CutOver::Run() {
     if (!step) co_return absl::OkStatus();
     absl::Status result = absl::UnavailableError("leaders, replicas or partitions keep changing: try again");
     if (++repeats[*step] <= kRepeatsMax) result = co_await Take(*step);
+    SLIP_DEBUG("decision", "promote: ", NameOf(*step), ": ", result.ok() ? "done" : result.message());
     if (!result.ok()) co_return GiveUp(result);
     taken.Add(*step == CutOverStep::kProveAgain && !is_paused_ ? CutOverStep::kResume : *step);
   }
@@ -126,7 +128,7 @@ absl::Status CutOver::GiveUp(const absl::Status& why) {
 }
 
 asio::awaitable<absl::Status> CutOver::Prove() {
-  if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
   const absl::StatusOr<AuditReport> proof = co_await WaitForProof(/*is_paused=*/false);
   SLIP_CO_RETURN_IF_ERROR(proof.status());
   if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());
@@ -241,7 +243,9 @@ asio::awaitable<absl::Status> CutOver::End() {
   is_complete_ = true;
   if (!audit) co_return absl::OkStatus();
   const AuditReport report = co_await audit->Run();
-  if (!link_.stopping()) TellOfFindings(report, "after the cut-over: ");
+  if (link_.stopping()) co_return absl::OkStatus();
+  TellOfFindings(report, "after the cut-over: ");
+  TellOfSteps(report);
   co_return absl::OkStatus();
 }
 

@@ -127,6 +127,7 @@ class CutOver {
   // Returns the first cause that fails as an error, and tells the others. OK: none does.
   absl::Status Refusal(const AuditReport& report, bool counts_lag) const;
   void TellOfExcuses(const AuditReport& report) const;  // and of what was not checked
+  void TellOfSteps(const AuditReport& report) const;
   void TellOfProof(const AuditReport& report) const;
   void TellOfFindings(const AuditReport& report, absl::string_view prefix) const;  // that do not stop the cut-over
 
@@ -141,7 +142,7 @@ class CutOver {
   asio::awaitable<absl::Status> SkipIdsOfBroker(BrokerId broker, int64_t highest);
   // Refuses a broker that is cut off, unless the source is lost: the applications have no other cluster then.
   absl::Status CheckCutOffBrokers() const;
-  TimePoint LastArrival() const;  // when the source last got a record in a chosen topic
+  TimePoint LastArrival() const;  // when the source last got a record in a topic that has to be silent
   // Waits until no record has come for some seconds, and fails if they keep coming.
   asio::awaitable<absl::Status> WaitForSilence();
   // Returns an error that names the producers whose records have come since this began.
@@ -184,6 +185,7 @@ class CutOver {
   TimePoint silent_since_;
   std::set<BrokerId> told_absent_;
   bool has_told_groups_ = false;
+  bool is_dry_run_ = false;
   bool is_paused_ = false;
   bool is_complete_ = false;  // by this call or an earlier one
 };

@@ -1,4 +1,5 @@
 // The audits of a CutOver: what it proves before the step that cannot be undone, and what it reports.
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/post.hpp>
@@ -8,6 +9,8 @@
 #include <utility>
 
 #include "audit/judge.h"
+#include "audit/line_items.h"
+#include "audit/shell_quote.h"
 #include "link/promote/cut_over.h"
 #include "log/status.h"
 
@@ -15,6 +18,8 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kAuditAgain{200};
+// The lines of promote must fit into the buffer of a socket, which has an overhead for each.
+constexpr size_t kStepBytesMax = 60 << 10, kSocketBytesOfLine = 512;
 
 bool LacksNewestRecords(const AuditReport& report) {
   return std::ranges::any_of(report.items(),
@@ -56,7 +61,8 @@ LinkAuditOrder CutOver::AuditOrder(LinkAuditOrder::Stage stage) const {
           .copies = chosen_,
           .only = chosen_.all ? nullptr : &order_.topics,
           .asks_source = !order_.without_source && link_.has_source(),
-          .excused = order_.excused};
+          .excused = order_.excused,
+          .lists_steps = is_dry_run_ || stage == LinkAuditOrder::Stage::kAfterCutOver};
 }
 
 asio::awaitable<absl::StatusOr<AuditReport>> CutOver::Audit() {
@@ -151,12 +157,14 @@ absl::Status CutOver::Refusal(const AuditReport& report, bool counts_lag) const 
   for (const AuditLine& line : SummarizeItems(report.items())) {
     if (!line.example.fails || (!counts_lag && line.example.verdict() == Verdict::kBehind)) continue;
     const std::string text = absl::StrCat(line.Describe(), "; ", RemedyInLink(line, link_),
-                                          ", or accept it with --excuse ", line.example.Label());
+                                          ", or accept it with --excuse ", QuoteForShell(line.example.Label()),
+                                          line.items > 1 ? "; the items are " + ListItemsOf(line, report) : "");
     if (first.ok())
       first = absl::FailedPreconditionError(text);
     else
       tell_(absl::StrCat("not proven: ", text));
   }
+  if (!first.ok()) TellOfSteps(report);
   return first;
 }
 
@@ -168,6 +176,24 @@ void CutOver::TellOfExcuses(const AuditReport& report) const {
     tell_(absl::StrCat("excused: ", line.Describe(), has_sum ? absl::StrCat("; ", sum, " offsets in all") : ""));
   }
   for (const std::string& warning : report.Warnings()) tell_(warning);
+}
+
+void CutOver::TellOfSteps(const AuditReport& report) const {
+  size_t bytes = 0;
+  const auto tell = [&](std::string line) {
+    std::ranges::replace_if(
+        line, [](char c) { return absl::ascii_iscntrl(c); }, '?');  // a group may have any name
+    bytes += line.size() + kSocketBytesOfLine;
+    if (bytes <= kStepBytesMax) tell_(line);
+  };
+  for (const MoveStep& step : report.steps()) {
+    tell(absl::StrCat("to do: ", step.text));
+    for (const std::string& command : step.commands) tell(absl::StrCat("  $ ", command));
+  }
+
+  if (report.steps().empty()) return;
+  tell_(absl::StrCat(report.steps().size(), " to do before the move",
+                     bytes > kStepBytesMax ? "; only verify --complete prints all of that" : ""));
 }
 
 void CutOver::TellOfProof(const AuditReport& report) const {

@@ -72,6 +72,7 @@ int64_t CountLeftOut(const AuditReport& report, const LinkedPartitions::Map& par
 }  // namespace
 
 asio::awaitable<absl::Status> CutOver::Plan() {
+  is_dry_run_ = true;
   SLIP_CO_RETURN_IF_ERROR(co_await Choose());
   if (state() == CutOverState::kComplete) co_return absl::OkStatus();
   if (state() == CutOverState::kBegun) {
@@ -128,6 +129,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   else
     tell_(absl::StrCat("the link would continue with ", parts_.linked.topics().size() - handed_.Names().size(),
                        " topics"));
+  TellOfSteps(report);
   co_return absl::OkStatus();
 }
 

@@ -91,7 +91,8 @@ absl::Status CutOver::CheckCutOffBrokers() const {
 CutOver::TimePoint CutOver::LastArrival() const {
   TimePoint last;
   for (const auto& [name, partition] : link_.partitions())
-    if (fresh_.Has(partition->copy.target.topic)) last = std::max(last, partition->grew_at);
+    if (is_by_topic() ? fresh_.Has(partition->copy.target.topic) : IsAwaited(*partition))
+      last = std::max(last, partition->grew_at);
   return last;
 }
 

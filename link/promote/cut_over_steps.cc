@@ -42,6 +42,30 @@ CutOverStep NextOnceBegun(CutOverKind kind, const StepsTaken& taken, const CutOv
 
 }  // namespace
 
+const char* NameOf(CutOverStep step) {
+  switch (step) {
+    case CutOverStep::kCheck: return "check";
+    case CutOverStep::kProve: return "prove";
+    case CutOverStep::kTellLoss: return "tell loss";
+    case CutOverStep::kAwaitLead: return "await lead";
+    case CutOverStep::kSkipProducerIds: return "skip producer ids";
+    case CutOverStep::kPause: return "pause";
+    case CutOverStep::kRefreshSource: return "refresh source";
+    case CutOverStep::kResume: return "resume";
+    case CutOverStep::kCheckAgain: return "check again";
+    case CutOverStep::kAwaitFollowers: return "await followers";
+    case CutOverStep::kProveAgain: return "prove again";
+    case CutOverStep::kBegin: return "begin";
+    case CutOverStep::kStoreNotes: return "store notes";
+    case CutOverStep::kAbortTransactions: return "abort transactions";
+    case CutOverStep::kGiveAway: return "give away";
+    case CutOverStep::kRestoreSettings: return "restore settings";
+    case CutOverStep::kAwaitReplicas: return "await replicas";
+    case CutOverStep::kEnd: return "end";
+  }
+  return "";
+}
+
 void StepsTaken::Add(CutOverStep step) {
   if (step == CutOverStep::kResume) return steps_.clear();
   // The proof must see the logs of the followers as they will be handed over.

@@ -44,6 +44,7 @@ enum class CutOverStep : uint8_t {
   kAwaitReplicas,
   kEnd,
 };
+const char* NameOf(CutOverStep step);
 
 // How the chosen copies stand now.
 struct CutOverFacts {

@@ -12,6 +12,8 @@
 #include "link/topics/replica_placer.h"
 #include "link/topics/source_settings.h"
 #include "log/deletion_settings.h"
+#include "mirror/move/move_survey.h"
+#include "mirror/move/share_groups.h"
 #include "mirror/proof/leftover_offsets.h"
 #include "session/admin/setting_values.h"
 
@@ -239,13 +241,13 @@ asio::awaitable<void> LinkAudit::Ask(AuditCheck check) {
         co_await SearchCompactedStarts(*source_, *copy_, facts_);
       break;
     case AuditCheck::kLeftoverOffsets: co_await AskLeftoverOffsets(); break;
+    case AuditCheck::kApplications: co_await AskAboutApplications(); break;
 
     case AuditCheck::kStoredMarks:   // ExpectedCopyFor has them from memory
     case AuditCheck::kSourceEpochs:  // the link's fetches compare them
     case AuditCheck::kLastRecords:   // a position counts only after its last batch was compared
     case AuditCheck::kFirstRecords:  // the copy has the source's offsets
     case AuditCheck::kGroupRecords:
-    case AuditCheck::kApplications:
     case AuditCheck::kAcls: break;  // a link copies none
   }
 }
@@ -278,6 +280,26 @@ asio::awaitable<void> LinkAudit::AskLeftoverOffsets() {
   // A group that the source has forgotten is mostly out of use, and must not hold up a cut-over.
   const std::set<std::string> forgotten = AddLeftovers(at_copy, at_source, facts_);
   for (GroupFacts& group : facts_.groups) group.is_out_of_use = forgotten.contains(group.name);
+}
+
+asio::awaitable<void> LinkAudit::AskAboutApplications() {
+  if (!order_.asks_source || (!groups_ && !order_.lists_steps)) co_return;
+  const LinkConfig& config = link_.config();
+  const ClusterMetadata others{.cluster_id = parts_.catalog.cluster_id(), .brokers = parts_.member.OtherBrokers()};
+  std::vector<Endpoint> brokers;  // the link's own configuration names only controllers
+  for (const auto& [id, address] : others.brokers) brokers.push_back(address);
+
+  MoveFacts move = MoveFactsOf(facts_, config);
+  move.target = KafkaTools("target", brokers, config.target.client);
+  for (auto& [name, topic] : move.topics) topic.is_linked = order_.stage != Stage::kAfterCutOver;
+  for (const auto& [id, broker] : parts_.member.image().brokers())
+    if (broker.is_link) move.links.insert(id);
+
+  co_await AskShareGroups(*source_, *copy_, config, move, facts_);
+  if (!order_.lists_steps) co_return;
+  const std::vector<MoveStep> steps =
+      co_await SurveyMove(tasks_, config, source_->admin().metadata(), others, std::move(move));
+  facts_.steps.insert(facts_.steps.begin(), steps.begin(), steps.end());
 }
 
 asio::awaitable<void> LinkAudit::AskMissingSettings() {

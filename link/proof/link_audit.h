@@ -25,6 +25,7 @@ struct LinkAuditOrder {
   // False: what the source said last stands in for it. The report then shows faults of the copy, and proves nothing.
   bool asks_source = true;
   std::vector<std::string> excused = {};  // the values of --excuse
+  bool lists_steps = false;               // all that the user has to do, and not only what a failing item needs
 };
 
 // Used on the thread of the catalog, for one call of Run.
@@ -54,6 +55,7 @@ class LinkAudit final : private AuditedCopy {
   asio::awaitable<void> AskCopy();
   asio::awaitable<void> AskSource();
   asio::awaitable<void> AskLeftoverOffsets();
+  asio::awaitable<void> AskAboutApplications();
   asio::awaitable<void> CancelAfter(std::chrono::seconds limit);
   // Each replica deletes by itself, and a follower leads after the cut-over. So a copy starts where the shortest of
   // its logs does. Returns the starts of the partitions whose live followers have all reported theirs.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "audit/shell_quote.h"
 #include "fetcher/topic_patterns.h"
 #include "session/login/login.h"
 
@@ -32,12 +33,12 @@ std::string HowToAllow(const Endpoint& broker, const SecurityConfig& security,
   std::string command =
       absl::StrCat("allow it with kafka-acls --bootstrap-server ", broker.ToString(),
                    security.protocol == SecurityProtocol::kPlaintext ? "" : " --command-config ADMIN.properties",
-                   " --add --allow-principal 'User:", principal, "'");
+                   " --add --allow-principal ", InShellQuotes("User:" + principal));
   for (const std::string& operation : operations) absl::StrAppend(&command, " --operation ", operation);
   if (resources.are_prefixes) absl::StrAppend(&command, " --resource-pattern-type prefixed");
   const std::vector<std::string>& names = resources.names;
   for (size_t i = 0; i < std::min(names.size(), kTopicsListedMax); ++i)
-    absl::StrAppend(&command, " ", resources.flag, " '", names[i], "'");
+    absl::StrAppend(&command, " ", resources.flag, " ", InShellQuotes(names[i]));
   if (names.size() > kTopicsListedMax) absl::StrAppend(&command, " ...");
   if (principal == "SUBJECT") absl::StrAppend(&command, ", where SUBJECT is that of this client's certificate");
   return command;

@@ -4,8 +4,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "audit/move_step.h"
 
 namespace slipstream {
 
@@ -20,7 +23,10 @@ struct Finding {
   std::string flow, cluster;  // of a mirror's file: "east->west" and "west"; of its flags: "" and "target"; else ""
   std::vector<std::string> topics, groups;  // all that a line of the plan is about; `text` names only a few
   std::map<std::string, int64_t> figures;   // those in `text`, by their names in JSON
+  std::optional<MoveStep> step;             // it is printed in place of the rest, and counts as ok
 };
+
+inline Finding FindingOfStep(const MoveStep& step) { return {.step = step}; }
 
 using ReportFinding = std::function<void(const Finding&)>;
 

@@ -119,6 +119,10 @@ void PlanSettingsOf(const MovedTopic& topic, const MirrorConfig& config, PlanLin
     lines.Add(topic.target, {.what = absl::StrCat("the copy will not get ", refused.change.name),
                              .example = absl::StrCat(refused.change.value.value_or("the default"), "; ", refused.why),
                              .remedy = "--topic-config chooses another value"});
+  for (const std::string& name : topic.ignored_settings)
+    lines.Add(topic.target, {.what = absl::StrCat("the target does not describe ", name, ", and may delete earlier"),
+                             .example = ValueIn(topic.source_settings, name),
+                             .remedy = "verify --complete will need --excuse for these settings"});
   const absl::StatusOr<CopiedSettings> less =
       FindKeptLess(*topic.source_settings, *topic.target_settings, config.setting_rules);
   for (const auto& [name, value] : less.value_or(CopiedSettings()))

@@ -37,6 +37,7 @@ struct MovedTopic {
   // What the target has responded in a trial.
   std::optional<DescribedSettings> target_settings;  // once the mirror has given it all that it takes; nullopt: hidden
   std::vector<RefusedSetting> refused_settings;
+  std::vector<std::string> ignored_settings;  // that keep records longer, and that the target does not describe
   std::optional<TargetRefusal> refused_creation, refused_partitions;
   bool exceeds_quota = false;  // its partitions pass the target's checks, but have to wait for the mutation quota
   bool was_created = false;    // by the trial, because the target ignores validate_only

@@ -24,6 +24,16 @@ void NoteTakenChange(const IncrementalAlterableConfig& change, DescribedSettings
   setting.is_own = setting.is_dynamic = change.config_operation == ConfigOperation::kSet;
 }
 
+// `described`: the settings of a topic at the target; empty: it shows none.
+void NoteIgnoredSettings(const DescribedSettings& described, MovedTopic& topic) {
+  if (described.empty() || !topic.source_settings) return;
+  const std::set<std::string> policies = PoliciesOf(ValueIn(topic.source_settings, kCleanupPolicy));
+  for (const auto& [name, setting] : *topic.source_settings)
+    if (!described.contains(name) && AppliesToPolicies(name, policies) &&
+        KeepsLongerThanDefault(name, setting.value.value_or("")))
+      topic.ignored_settings.push_back(name);
+}
+
 // Kafka looks at its quota last, and charges nothing then. So a check does not wait for the quota, which the mirror
 // needs.
 bool Passes(KafkaError error, MovedTopic& topic) {
@@ -132,6 +142,7 @@ class TargetTrial {
       return absl::OkStatus();
     }
     if (!topic.source_settings) return absl::OkStatus();
+    NoteIgnoredSettings(defaults, topic);
     DescribedSettings& settings = topic.target_settings.emplace(defaults);
     TargetTopic known{.is_empty = true};
     for (const auto& [name, value] : creation.topic.configs) {
@@ -203,6 +214,7 @@ class TargetTrial {
     for (const auto& [name, topic] : existing_) {
       if (!present->contains(name)) continue;
       topic->target_settings = present->at(name);
+      NoteIgnoredSettings(present->at(name), *topic);
       if (!topic->source_settings || !config_.copy_settings) continue;
       const TargetTopic known{.is_empty = !topic->has_records_at_target()};
       SLIP_CO_ASSIGN_OR_RETURN(SettingPlan plan,

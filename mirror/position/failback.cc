@@ -1,14 +1,12 @@
 #include "mirror/position/failback.h"
 
-#include <absl/algorithm/container.h>
-#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_replace.h>
 
 #include <utility>
 #include <vector>
 
+#include "audit/shell_quote.h"
 #include "fetcher/client/same_topic.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
@@ -20,14 +18,6 @@
 #include "mirror/topics/setting_changes.h"
 
 namespace slipstream {
-namespace {
-
-std::string AsShellWord(const std::string& text) {
-  const auto is_plain = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("+,-./:=@_", c); };
-  return absl::c_all_of(text, is_plain) ? text : absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
-}
-
-}  // namespace
 
 Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
                    const MirrorNotices& notice)
@@ -158,8 +148,8 @@ asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& pa
   const bool has_login = config_.source.client.security.protocol != SecurityProtocol::kPlaintext;
   notice_({.kind = NoticeKind::kPartition,
            .text = absl::StrCat("to write such records to the source too: slipstream produce --bootstrap-server ",
-                                brokers.empty() ? "SOURCE" : AsShellWord(brokers.begin()->second.ToString()),
-                                " --from-log-dir ", AsShellWord(kept->log_dir.string()),
+                                brokers.empty() ? "SOURCE" : QuoteForShell(brokers.begin()->second.ToString()),
+                                " --from-log-dir ", QuoteForShell(kept->log_dir.string()),
                                 has_login ? " --config FILE  # with the TLS and SASL settings for the source" : ""),
            .partitions = {name}});
   co_return absl::OkStatus();

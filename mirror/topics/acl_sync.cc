@@ -1,7 +1,9 @@
 #include "mirror/topics/acl_sync.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
 
 #include <boost/asio/this_coro.hpp>
 
@@ -147,10 +149,27 @@ std::vector<AclCreation> AclsForTarget(const std::vector<DescribeAclsResource>& 
   return {wanted.begin(), wanted.end()};
 }
 
+std::string NameForKafkaAcls(AclOperation operation) {
+  std::string name;
+  for (const absl::string_view word : absl::StrSplit(AclOperationText(operation), '_'))
+    absl::StrAppend(&name, word.substr(0, 1), absl::AsciiStrToLower(word.substr(1)));
+  return name;
+}
+
+const char* NameForKafkaAcls(AclResourceType type) {
+  switch (type) {
+    case AclResourceType::kGroup: return "group";
+    case AclResourceType::kCluster: return "cluster";
+    case AclResourceType::kTransactionalId: return "transactional-id";
+    default: return "topic";
+  }
+}
+
 std::string PrintAcl(const AclCreation& acl) {
   return absl::StrCat(acl.permission_type == AclPermission::kAllow ? "ALLOW " : "DENY ",
-                      AclOperationText(acl.operation), " on topic ", acl.resource_name, " for ", acl.principal,
-                      acl.host == "*" ? "" : " from " + acl.host);
+                      AclOperationText(acl.operation), " on ", NameForKafkaAcls(acl.resource_type), " ",
+                      acl.resource_name, acl.resource_pattern_type == AclPatternType::kPrefixed ? "*" : "", " for ",
+                      acl.principal, acl.host == "*" ? "" : " from " + acl.host);
 }
 
 std::set<std::string> WantedAcls(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics) {

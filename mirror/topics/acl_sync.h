@@ -21,7 +21,9 @@ namespace slipstream {
 // name, because topics may have other names at the target.
 std::vector<AclCreation> AclsForTarget(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics);
 
-std::string PrintAcl(const AclCreation& acl);  // "ALLOW READ on topic orders for User:app"
+std::string NameForKafkaAcls(AclOperation operation);  // "DescribeConfigs"
+const char* NameForKafkaAcls(AclResourceType type);    // "transactional-id"
+std::string PrintAcl(const AclCreation& acl);          // "ALLOW READ on topic orders for User:app"
 // Returns AclsForTarget as text, for AclFacts::wanted.
 std::set<std::string> WantedAcls(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics);
 // Asks both clusters. A source without an authorizer wants no ACLs. The admins outlive the call.

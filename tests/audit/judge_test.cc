@@ -96,6 +96,8 @@ std::vector<JudgedCase> JudgedCases() {
       {kKeepsLess, all, [](auto& p) { (*p.topic.copy_settings)["retention.ms"] = "1"; }},
       {kKeepsLess, all, [](auto& p) { (*p.topic.asked)["cleanup.policy"] = "compact"; }},
       {kAgrees, none, [](auto& p) { (*p.topic.asked)["retention.ms"] = "1"; }},
+      {kSettingIgnored, gate, [](auto& p) { p.topic.copy_settings->erase("retention.ms"); }},
+      {kAgrees, none, [](auto& p) { p.Retain("retention.ms", "9"), p.topic.copy_settings->erase("retention.ms"); }},
       {kUnprotected, all, [](auto& p) { p.topic.protecting["cleanup.policy"] = "compact"; }},
       {kCopyUnknown, gate, [](auto& p) { p.topic.copy_settings = refused; }},
       {kCopyUnknown, gate, [](auto& p) { p.topic.copy_settings->clear(); }},

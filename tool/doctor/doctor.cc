@@ -28,6 +28,7 @@
 #include "tool/mirror/flow_conflicts.h"
 #include "tool/mirror/mirror_settings.h"
 #include "tool/output/json_line.h"
+#include "tool/output/move_steps.h"
 #include "tool/output/print.h"
 #include "tool/service_file.h"
 #include "tool/setting_flags.h"
@@ -72,6 +73,11 @@ class DoctorReport {
   explicit DoctorReport(const std::string& format) : style_(format == "json" ? Style::kJson : Style::kHuman) {}
 
   void Add(const Finding& finding) {
+    if (finding.step) {
+      if (style_ != Style::kOnlyTroubles) PrintMoveStep(*finding.step, style_ == Style::kJson, finding.flow);
+      return;
+    }
+
     // A dry run is also used to list topics, with a login that may only read. It fails only for the topics' data.
     const bool counts = style_ != Style::kOnlyTroubles || (!finding.topics.empty() && finding.check != "create");
     if (counts && finding.health == Health::kFailed && worst_ != Health::kFailed) exit_code_ = ExitCodeOf(finding);

@@ -7,10 +7,13 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "audit/line_items.h"
+#include "audit/shell_quote.h"
 #include "jobs/exit_code.h"
 #include "settings/printable.h"
 #include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
+#include "tool/output/move_steps.h"
 #include "tool/output/print.h"
 
 namespace slipstream {
@@ -30,14 +33,14 @@ std::string ListProven(const AuditReport& report) {
   };
   add(ItemKind::kTopic, "", "topic");
   add(ItemKind::kPartition, "", "partition");
-  add(ItemKind::kSettings, "the settings of ", "topic");
+  add(ItemKind::kSettings, "retention and compaction of ", "topic");
   add(ItemKind::kGroup, "", "group");
   int64_t repeated = 0;
   for (const AuditItem& item : report.items())
     if (item.kind == ItemKind::kGroup && item.verdict() == Verdict::kProven) repeated += item.offsets;
   if (repeated > 0)
     absl::StrAppend(&parts.back(), " (up to ", Counted(repeated, "record is", "records are"), " read again)");
-  if (report.Count(ItemKind::kAcls, Verdict::kProven) > 0) parts.emplace_back("the ACLs");
+  if (report.Count(ItemKind::kAcls, Verdict::kProven) > 0) parts.emplace_back("the copied ACLs of topics");
   return parts.empty() ? "nothing" : absl::StrJoin(parts, ", ");
 }
 
@@ -48,10 +51,11 @@ std::string RemedyAtGate(const AuditLine& line, const EndedCopy& ended) {
   if (item.kind == ItemKind::kPartition && (item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt))
     return "check that A is the source, and add --records, which compares each record";
   if (item.cause == Cause::kNoNote)
-    return absl::StrCat("check its offsets at the copy yourself, and accept them with --excuse '", item.Label(), "'");
+    return absl::StrCat("check its offsets at the copy yourself, and accept them with --excuse ",
+                        InShellQuotes(item.Label()));
   if (!item.fails || item.verdict() == Verdict::kBehind || (item.name.empty() && item.kind == ItemKind::kTopic))
     return std::string(line.Remedy());
-  return absl::StrCat(line.Remedy(), "; or accept it with --excuse '", item.Label(), "'");
+  return absl::StrCat(line.Remedy(), "; or accept it with --excuse ", InShellQuotes(item.Label()));
 }
 
 void PrintItemAsJson(const AuditItem& item, const EndedCopy& ended) {
@@ -106,17 +110,23 @@ void PrintAuditItems(const AuditReport& report, const EndedCopy& ended, bool jso
       const std::string count =
           absl::StrCat("; ", Counted(line.offsets, "offset", "offsets"), line.items > 1 ? " in all" : "");
       PrintGateLine(NameOf(verdict), absl::StrCat(line.Describe(), line.offsets > 0 && !says_count ? count : ""));
-      if (!line.Remedy().empty()) PrintGateLine("  to do", RemedyAtGate(line, ended));
+      if (line.items > 1 && line.example.fails && verdict != Verdict::kBehind)
+        PrintGateLine("  items", ListItemsOf(line, report));
+      if (!line.Remedy().empty()) PrintGateLine("  fix", RemedyAtGate(line, ended));
     }
   }
 }
 
 absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compared, bool with_records, bool json) {
+  for (const MoveStep& step : report.steps()) PrintMoveStep(step, json);
+
+  const size_t steps = report.steps().size();
   const bool is_complete = report.holds() && compared.ok();
   nlohmann::json line = {{"type", "audit"},
                          {"complete", is_complete},
                          {"proven", report.Count(Verdict::kProven)},
-                         {"excused", report.Count(Verdict::kExcused)}};
+                         {"excused", report.Count(Verdict::kExcused)},
+                         {"todo", steps}};
   std::vector<std::string> reasons;
   for (const Verdict verdict : kFailingVerdicts) {
     const size_t count = report.Count(verdict);
@@ -130,7 +140,7 @@ absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compare
   if (json)
     PrintJsonLine(line);
   else
-    PrintTo(stdout, "{}\n", Printable(text));
+    PrintTo(stdout, "{}{}\n", Printable(text), steps == 0 ? "" : absl::StrCat("; ", steps, " to do before the move"));
   std::fflush(stdout);
   if (is_complete) return absl::OkStatus();
   const absl::Status error = WithExitCode(absl::FailedPreconditionError(text), ExitCode::kDivergence);

@@ -28,8 +28,8 @@ struct EndedCopy {
 // proven.
 void PrintAuditItems(const AuditReport& report, const EndedCopy& ended, bool json);
 
-// Prints the last line of --complete. `compared`: the result of --records or --max-age. Returns an error with
-// ExitCode::kDivergence unless both hold.
+// Prints the steps before the move, and the last line of --complete. `compared`: the result of --records or --max-age.
+// Returns an error with ExitCode::kDivergence unless both hold.
 absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compared, bool with_records, bool json);
 
 }  // namespace slipstream

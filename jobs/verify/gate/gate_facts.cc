@@ -17,8 +17,11 @@
 #include "jobs/verify/backup_source.h"
 #include "jobs/verify/gate/restored_audit.h"
 #include "jobs/verify/gate/same_offsets_proof.h"
+#include "link/topics/source_settings.h"
 #include "log/status.h"
 #include "mirror/groups/group_rules.h"
+#include "mirror/move/move_survey.h"
+#include "mirror/move/share_groups.h"
 #include "mirror/proof/checkpointed_copy.h"
 #include "mirror/proof/leftover_offsets.h"
 #include "mirror/topics/acl_sync.h"
@@ -237,6 +240,7 @@ class GateGatherer final : public AuditedCopy {
     MirroredTopics unnoted;
     for (const TopicFacts& topic : facts().topics)
       if (topic.notes.empty() && topic.source.ok() && topic.copy.ok()) unnoted[topic.name] = topic.copy_name;
+    unnoted_ = unnoted;
     if (unnoted.empty()) co_return;
     const SameOffsetsProof proof = co_await ProveSameOffsets(tasks_.io(), *a_, *b_, std::move(unnoted));
     noted.same_offsets = [&proof](const TopicOrder& topic, int32_t partition, const LogEnds&) {
@@ -319,7 +323,8 @@ class GateGatherer final : public AuditedCopy {
 
   asio::awaitable<void> Ask(AuditCheck check) override {
     // GatherCheckpointedCopy and AskRestoredCluster have made the other checks.
-    const bool is_left_to_gate = check == AuditCheck::kLeftoverOffsets || check == AuditCheck::kAcls;
+    const bool is_left_to_gate =
+        check == AuditCheck::kLeftoverOffsets || check == AuditCheck::kApplications || check == AuditCheck::kAcls;
     if (!stored_proof_ && !is_left_to_gate) co_return;
 
     switch (check) {
@@ -339,6 +344,7 @@ class GateGatherer final : public AuditedCopy {
         break;
       case AuditCheck::kGroupPlaces: PlaceAtSameOffsets(); break;
       case AuditCheck::kLeftoverOffsets: co_await AddLeftoverOffsets(); break;
+      case AuditCheck::kApplications: co_await AskAboutApplications(); break;
       case AuditCheck::kAcls:
         if (options_.acls && a_->backup() != nullptr)
           facts().acls = co_await AskRestoredAcls(a_->backup()->plan().source, b_->cluster()->admin(), listed_);
@@ -347,9 +353,23 @@ class GateGatherer final : public AuditedCopy {
       case AuditCheck::kLastRecords:   // ProveSameOffsets has compared the last batches
       case AuditCheck::kFirstRecords:  // the copy has the source's offsets
       case AuditCheck::kGroupRecords:
-      case AuditCheck::kApplications:
       case AuditCheck::kCompaction: break;  // it needs two clusters; --records compares files
     }
+  }
+
+  asio::awaitable<void> AskAboutApplications() {
+    if (a_->cluster() == nullptr || b_->cluster() == nullptr) co_return;
+    AuditedCluster &source = *a_->cluster(), &copy = *b_->cluster();
+    MoveFacts move = MoveFactsOf(facts(), config_);
+    for (const TopicFacts& topic : facts().topics)
+      if (move.topics.contains(topic.name) && unnoted_.contains(topic.name) && topic.copy_settings.ok())
+        move.topics[topic.name].is_linked = !topic.is_handed_over && LooksLikeCopy(*topic.copy_settings);
+
+    const MirrorConfig& selection = takes_groups_of_file() ? *options_.flow : config_;
+    co_await AskShareGroups(source, copy, selection, move, facts());
+    const std::vector<MoveStep> steps =
+        co_await SurveyMove(tasks_, config_, source.admin().metadata(), copy.admin().metadata(), std::move(move));
+    facts().steps.insert(facts().steps.begin(), steps.begin(), steps.end());
   }
 
   void PlaceAtSameOffsets() {
@@ -473,7 +493,8 @@ class GateGatherer final : public AuditedCopy {
   TaskGroup tasks_;
   const std::unique_ptr<AuditedSide> a_, b_;
   MirrorConfig config_;
-  MirroredTopics listed_;  // the wanted topics that A lists
+  MirroredTopics listed_;   // the wanted topics that A lists
+  MirroredTopics unnoted_;  // whose copies in a cluster have no checkpoints of a mirror
   std::set<std::string> excluded_;
   std::optional<SameOffsetsProof> stored_proof_;  // nullopt: B is judged by the checkpoints of a mirror or a restore
   GroupsAtSource groups_of_a_;                    // only with stored_proof_
