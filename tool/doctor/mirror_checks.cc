@@ -19,26 +19,16 @@
 #include "mirror/plan/topic_rights.h"
 #include "mirror/position/checkpoint_store.h"
 #include "mirror/selection_warnings.h"
+#include "mirror/topics/acl_sync.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/copy_estimate.h"
+#include "tool/doctor/move_checks.h"
 
 namespace slipstream {
 namespace {
-
-// As kafka-acls writes it.
-const char* NameOf(AclOperation operation) {
-  switch (operation) {
-    case AclOperation::kRead: return "Read";
-    case AclOperation::kWrite: return "Write";
-    case AclOperation::kAlter: return "Alter";
-    case AclOperation::kDescribeConfigs: return "DescribeConfigs";
-    case AclOperation::kAlterConfigs: return "AlterConfigs";
-    default: return "All";
-  }
-}
 
 class MirrorCheckup {
  public:
@@ -67,6 +57,7 @@ class MirrorCheckup {
     source_.Report(DescribeCopySize(copy));
     target_.Report(DescribeCopyTime(copy, source_.ExpectRate(copy.partitions_left),
                                     target_.ExpectRate(copy.partitions_left), config_.bytes_per_second));
+    ReportMoveSteps(config_, topics_, source_, target_);
   }
 
  private:
@@ -263,9 +254,10 @@ class MirrorCheckup {
         [&](Admin& admin) { return AskForRights(admin, topics, {AclOperation::kDescribeConfigs}, rights); });
     if (!asked.ok()) return ReportSilence(source_, "settings", asked);
     for (const auto& [operation, refused] : rights.refused)
-      source_.Fail("settings", "this client may not see the settings of ", ListTopics(refused),
-                   ", with which copies are created: ",
-                   HowToAllow(source_.address(), source_.security(), {NameOf(operation)}, {.names = refused}));
+      source_.Fail(
+          "settings", "this client may not see the settings of ", ListTopics(refused),
+          ", with which copies are created: ",
+          HowToAllow(source_.address(), source_.security(), {NameForKafkaAcls(operation)}, {.names = refused}));
     for (const auto& [operation, refused] : rights.refused)
       with_forbidden_settings_.insert(refused.begin(), refused.end());
     CheckGroups(source_, {kOriginsGroup}, /*describe=*/true);
@@ -284,11 +276,11 @@ class MirrorCheckup {
     for (const auto& [operation, refused] : rights.refused)
       if (operation == AclOperation::kWrite)
         target_.Fail("write", "this client may not write to ", ListTopics(refused), ": ",
-                     Allow({NameOf(operation)}, refused));
+                     Allow({NameForKafkaAcls(operation)}, refused));
       else
         target_.Warn("change", "this client may not ",
                      operation == AclOperation::kAlter ? "add partitions to " : "change the settings of ",
-                     ListTopics(refused), ": ", Allow({NameOf(operation)}, refused));
+                     ListTopics(refused), ": ", Allow({NameForKafkaAcls(operation)}, refused));
     const size_t there = copies.size() - rights.missing.size() - rights.hidden.size();
     if (there > 0 && !rights.refused.contains(AclOperation::kWrite))
       target_.Report({.check = "write",
