@@ -286,6 +286,17 @@ asio::awaitable<void> TopicPreparer::Claim(JudgedTopics& topics) {
   }
 }
 
+asio::awaitable<void> TopicPreparer::WarnOfWeakerCopies(const JudgedTopics& topics) {
+  MirroredTopics created, empty;
+  for (const auto& [from, topic] : topics) {
+    if (topics_.HasCreated(topic.to)) created.emplace(from, topic.to);
+    if (control_.decider().is_first_start() && topic.may_begin() && topic.partitions.is_empty())
+      empty.emplace(from, topic.to);
+  }
+  co_await new_copies_.CheckLateStart(std::move(empty));
+  co_await new_copies_.CheckReplicas(std::move(created));
+}
+
 bool TopicPreparer::HasToDoWithoutClaims() {
   const auto now = std::chrono::steady_clock::now();
   lacks_claims_ = true;
@@ -364,6 +375,7 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   const bool none_waits = std::ranges::all_of(judged, [](const auto& each) { return each.second.waits_for.ok(); });
   if (!none_waits) clusters_.WantRefresh();
 
+  co_await WarnOfWeakerCopies(judged);
   if (config_.copy_acls && (settings_are_due || has_new)) co_await acls_.Sync(may_change);
   const absl::StatusOr<bool> added = co_await topics_.AddPartitions(may_change);
   if (added.ok() && *added) clusters_.WantRefresh();

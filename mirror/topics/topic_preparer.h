@@ -11,6 +11,7 @@
 #include "mirror/membership.h"
 #include "mirror/topics/acl_sync.h"
 #include "mirror/topics/copy_directions.h"
+#include "mirror/topics/new_copy_warnings.h"
 #include "mirror/topics/setting_sync.h"
 
 namespace slipstream {
@@ -61,6 +62,7 @@ class TopicPreparer {
   void WarnOfAbortedValues(const std::map<std::string, OwnerFacts>& topics);  // once for each topic of the target
   asio::awaitable<absl::Status> GiveSettings(JudgedTopics& topics, bool are_due, bool has_others);
   asio::awaitable<void> Claim(JudgedTopics& topics);
+  asio::awaitable<void> WarnOfWeakerCopies(const JudgedTopics& topics);
   // Call it when claims cannot be read or stored. Returns true, and warns once, if that has lasted for 10 seconds.
   bool HasToDoWithoutClaims();
 
@@ -96,6 +98,7 @@ class TopicPreparer {
   TopicSync topics_;
   SettingSync settings_;
   AclSync acls_;
+  NewCopyWarnings new_copies_{config_, clusters_, notice_};
   OwnerFactFinder facts_;
   CopyDirections directions_;
   PartitionReader source_partitions_, target_partitions_;
