@@ -3,7 +3,8 @@
 import collections
 
 from tests.hosted.moves import MoveTestCase
-from tests.hosted.stand_ins import DEFAULT, act_as_confluent_cloud, refuse_settings
+from tests.hosted.services import CONFLUENT_CLOUD
+from tests.hosted.stand_ins import DEFAULT, StandIn, refuse_settings
 from tests.support.api_keys import CREATE_PARTITIONS, CREATE_TOPICS, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS, FETCH, LIST_GROUPS
 from tests.support.letter_logs import batch, old_message
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
@@ -70,7 +71,7 @@ class PlanTest(MoveTestCase):
         topics = [f"t{number:02}" for number in range(20)]
         for topic in topics:
             self.add(topic, segment_ms=1000, flush_ms=5, segment_bytes=60_000_000)
-        act_as_confluent_cloud(self.target.proxy)
+        StandIn(self.target, CONFLUENT_CLOUD)
         requests, rule = collections.Counter(), self.target.proxy.rules[CREATE_TOPICS]
         self.target.proxy.rules[CREATE_TOPICS] = lambda call: requests.update([call.request["only_checks"]]) or rule(call)
         plan = self.plan("--topic-prefix", "east.")

@@ -8,97 +8,137 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
+from tests.hosted.services import NO_CODEC, WARPSTREAM, Service
 from tests.support.api_keys import (
     ALTER_CONFIGS,
     CREATE_TOPICS,
     DESCRIBE_CONFIGS,
-    DESCRIBE_LOG_DIRS,
+    FETCH,
     INCREMENTAL_ALTER_CONFIGS,
+    INIT_PRODUCER_ID,
+    LIST_GROUPS,
     OFFSET_FETCH,
-    OFFSET_FOR_LEADER_EPOCH,
     PRODUCE,
 )
+from tests.support.kafka_wire import crc32c
+from tests.support.letter_logs import split
 from tests.support.messages import Message, partitions_of
 from tests.support.proxy import Call, Proxy, Rules
-from tests.support.troubles import POLICY_VIOLATION, check_logins, rebuild_batches, refuse_writes
+from tests.support.troubles import POLICY_VIOLATION, change_partitions, check_logins, rebuild_batches, refuse, refuse_writes
 
-INVALID_CONFIG, UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_COMPRESSION_TYPE = 40, 43, 76
+INVALID_CONFIG, INVALID_REQUEST, UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_COMPRESSION_TYPE = 40, 42, 43, 76
 GROUP_ID_NOT_FOUND, THROTTLING_QUOTA_EXCEEDED = 69, 89
-NO_CODEC, GZIP = 0, 1
+CRC_END, PRODUCER_AT, PRODUCER_BYTES = 21, 43, 14  # in a batch
 ATTRIBUTES_AT = 22  # the low byte, in a batch
 DEFAULT = 5  # where a setting's value comes from
-HUB_REQUEST_BYTES_MAX = 1_046_528
 WRITES_SETTINGS = (CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS, ALTER_CONFIGS)
 
 Objection = Callable[[str, Message], str | None]  # gets a topic's name and one setting, and returns why it is refused
+Refusal = tuple[int, str] | None  # an error code and its reason
 
 
-def refuse_settings(objection: Objection, error: int = POLICY_VIOLATION, apis: tuple[int, ...] = WRITES_SETTINGS) -> Rules:
-    """One refused setting fails its topic. The other topics of the request pass."""
-    def rule(call: Call) -> Message:
-        passed, refused = [], []
-        for topic in call.request["topics"]:
-            reason = next(filter(None, (objection(topic["name"], setting) for setting in topic["settings"])), None)
-            if reason:
-                refused.append({"name": topic["name"], "type": 2, "error": error, "reason": reason})
-            else:
-                passed.append(topic)
-        response = call.forward_changed(topics=passed)
-        return response | {"topics": response["topics"] + refused}
-
-    return dict.fromkeys(apis, rule)
+def refuse_topics(call: Call, judge: Callable[[Message], Refusal]) -> Message:
+    """Forwards the other topics of the request."""
+    judged = [(topic, judge(topic)) for topic in call.request["topics"]]
+    response = call.forward_changed(topics=[topic for topic, refusal in judged if not refusal])
+    refused = [{"name": topic["name"], "type": 2, "error": refusal[0], "reason": refusal[1]} for topic, refusal in judged if refusal]
+    return response | {"topics": response["topics"] + refused}
 
 
-def fix_cleanup_policy(policy_of: Callable[[str], str]) -> Rules:
-    """Refuses another cleanup.policy than the one that a topic was created with."""
-    def objection(topic: str, setting: Message) -> str | None:
-        return "cleanup.policy cannot be changed" if setting["name"] == "cleanup.policy" and setting["value"] != policy_of(topic) else None
+def refuse_settings(objection: Objection) -> Rules:
+    """One refused setting fails its topic."""
+    def judge(topic: Message) -> Refusal:
+        return next(((POLICY_VIOLATION, reason) for setting in topic["settings"] if (reason := objection(topic["name"], setting))), None)
 
-    return refuse_settings(objection, INVALID_CONFIG, (INCREMENTAL_ALTER_CONFIGS, ALTER_CONFIGS))
+    return dict.fromkeys(WRITES_SETTINGS, lambda call: refuse_topics(call, judge))
 
 
-class EventHubs:
-    """The attributes count what it has done to writers. Its broker needs message.timestamp.type=LogAppendTime."""
+def without_producer(batch: bytes) -> bytes:
+    checked = batch[CRC_END:PRODUCER_AT] + b"\xff" * PRODUCER_BYTES + batch[PRODUCER_AT + PRODUCER_BYTES:]
+    return batch[:CRC_END - 4] + crc32c(checked).to_bytes(4, "big") + checked
 
-    def __init__(self, proxy: Proxy, is_premium: bool = False, throttled_writes: range = range(0)) -> None:
-        self.closed = self.throttled = 0
+
+class StandIn:
+    """Gives a cluster of two_leaders.py the traits of a service, except its broker settings and its own topics."""
+
+    def __init__(self, cluster, service: Service, throttled_writes: range = range(0)) -> None:
+        self.closed = self.throttled = 0  # Produce requests
         self.codecs: set[int] = set()  # of the batches that it has taken
-        self._is_premium, self._throttled_writes, self._numbers = is_premium, throttled_writes, itertools.count()
-        proxy.lacks = {INCREMENTAL_ALTER_CONFIGS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_LOG_DIRS}
-        proxy.rules = {PRODUCE: self._write}
+        self.changed: list[str] = []  # the names of the settings that clients have sent for existing topics
+        self._cluster, self._service, self._throttled_writes, self._numbers = cluster, service, throttled_writes, itertools.count()
+
+        rules = {PRODUCE: self._write, DESCRIBE_CONFIGS: self._describe} | dict.fromkeys(WRITES_SETTINGS, self._configure)
+        if service.fetch_bytes_max or not service.shows_producers:
+            rules[FETCH] = self._fetch
+        if not service.lists_idle_groups:
+            rules[LIST_GROUPS] = lambda call: call.forward() | {"groups": []}  # no consumer runs in these tests
+        if not service.has_idempotence:
+            rules[INIT_PRODUCER_ID] = lambda _: {"throttle_ms": 0, "error": INVALID_REQUEST, "producer": -1, "epoch": -1}
+        cluster.proxy.lacks, cluster.proxy.versions, cluster.proxy.rules = set(service.lacks), {INIT_PRODUCER_ID: 1, **service.versions}, rules
 
     def _write(self, call: Call) -> Message:
-        if call.request_bytes > HUB_REQUEST_BYTES_MAX:
+        service = self._service
+        if service.request_bytes_max and call.request_bytes > service.request_bytes_max:
             self.closed += 1
             raise ConnectionResetError
         codecs = {partition["records"][ATTRIBUTES_AT] & 7 for partition in partitions_of(call.request)}
-        if not codecs <= ({NO_CODEC, GZIP} if self._is_premium else {NO_CODEC}):
-            return refuse_writes(UNSUPPORTED_COMPRESSION_TYPE if self._is_premium else UNSUPPORTED_FOR_MESSAGE_FORMAT)[PRODUCE](call)
+        if service.codecs and not codecs <= service.codecs:
+            return refuse_writes(UNSUPPORTED_FOR_MESSAGE_FORMAT if service.codecs == {NO_CODEC} else UNSUPPORTED_COMPRESSION_TYPE)[PRODUCE](call)
         if next(self._numbers) in self._throttled_writes:
             self.throttled += 1
             return refuse_writes(POLICY_VIOLATION)[PRODUCE](call)
+
         self.codecs |= codecs
-        return call.forward()
+        return change_partitions(PRODUCE, lambda _: {} if service.shows_append_time else {"time": -1})[PRODUCE](call)
 
+    def _fetch(self, call: Call) -> Message:
+        if self._service.fetch_bytes_max and call.request["bytes_max"] > self._service.fetch_bytes_max:
+            return refuse(INVALID_REQUEST, FETCH)[FETCH](call)
+        response = call.forward()
+        if not self._service.shows_producers:
+            for partition in partitions_of(response):
+                partition["records"] = b"".join(without_producer(batch) for _, batch in split(partition["records"] or b""))
+        return response
 
-def act_as_warpstream(proxy: Proxy, policy_of: Callable[[str], str]) -> None:
-    proxy.lacks = {INCREMENTAL_ALTER_CONFIGS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_LOG_DIRS}
-    proxy.rules = fix_cleanup_policy(policy_of)
+    def _describe(self, call: Call) -> Message:
+        response = call.forward()
+        for topic in response["topics"]:
+            topic["settings"] = [setting for setting in topic["settings"] if setting["name"] not in self._service.ignores]
+            for setting in topic["settings"]:
+                if setting["name"] in self._service.shown_defaults and setting["source"] == DEFAULT:
+                    setting |= {"value": self._service.shown_defaults[setting["name"]], "synonyms": []}
+        return response
+
+    def _configure(self, call: Call) -> Message:
+        for topic in call.request["topics"]:
+            if call.api != CREATE_TOPICS:
+                self.changed += [setting["name"] for setting in topic["settings"]]
+            topic["settings"] = [setting for setting in topic["settings"] if setting["name"] not in self._service.ignores]
+        return refuse_topics(call, lambda topic: self._judge(topic, is_new=call.api == CREATE_TOPICS))
+
+    def _judge(self, topic: Message, is_new: bool) -> Refusal:
+        service, settings = self._service, {setting["name"]: setting["value"] for setting in topic["settings"]}
+        for name, value in settings.items():
+            if not service.takes(name, value):
+                return (POLICY_VIOLATION, f"{name} may not be {value} here") if service.takes_only is None else (INVALID_CONFIG, "not allowed")
+
+        compacts = "compact" in (settings.get("cleanup.policy") or "")
+        if not is_new and service.fixes_compaction and "cleanup.policy" in settings and compacts != self._is_compacted(topic["name"]):
+            return INVALID_CONFIG, "cleanup.policy cannot be changed"
+        if is_new and compacts and service.compacted_partitions_max is not None:
+            used = sum(len(partitions) for name, partitions in self._cluster.topics().items() if self._is_compacted(name))
+            if used + topic["partitions"] > service.compacted_partitions_max:
+                return INVALID_REQUEST, "the quota of compacted partitions is used up"
+        return None
+
+    def _is_compacted(self, topic: str) -> bool:
+        return "compact" in self._cluster.all_settings(topic)["cleanup.policy"]
 
 
 def act_as_warpstream_source(proxy: Proxy) -> None:
     """Its records must be those of support/letter_logs.py."""
-    proxy.lacks = {INCREMENTAL_ALTER_CONFIGS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_LOG_DIRS}
+    proxy.lacks = set(WARPSTREAM.lacks)
     proxy.rules = rebuild_batches()
-
-
-def act_as_msk_serverless(proxy: Proxy, policy_of: Callable[[str], str]) -> None:
-    allowed = {"cleanup.policy", "compression.type", "max.message.bytes", "message.timestamp.type", "retention.bytes", "retention.ms"}
-    creation = refuse_settings(lambda _, setting: None if setting["name"] in allowed else "not allowed", INVALID_CONFIG, (CREATE_TOPICS,))
-    changes = refuse_settings(lambda topic, setting: "not allowed" if setting["name"] not in allowed or (
-        setting["name"] == "cleanup.policy" and setting["value"] != policy_of(topic)) else None, INVALID_CONFIG)
-    proxy.lacks = {DESCRIBE_LOG_DIRS}
-    proxy.rules = changes | creation
 
 
 def act_as_msk(proxy: Proxy) -> list[float]:
@@ -116,38 +156,6 @@ def act_as_msk(proxy: Proxy) -> list[float]:
 
     proxy.rules = check_logins(objection)
     return refusals
-
-
-def act_as_redpanda(proxy: Proxy) -> list[str]:
-    """Keeps tombstones for ever, and never shows segment.index.bytes. As `lead` does, it calls the brokers' values defaults.
-    Returns the names of the settings that clients change."""
-    changed: list[str] = []
-
-    def describe(call: Call) -> Message:
-        response = call.forward()
-        for topic in response["topics"]:
-            topic["settings"] = [setting for setting in topic["settings"] if setting["name"] != "segment.index.bytes"]
-            for setting in topic["settings"]:
-                if setting["name"] == "delete.retention.ms" and setting["source"] == DEFAULT:
-                    setting |= {"value": "-1", "synonyms": []}
-        return response
-
-    def change(call: Call) -> Message:
-        changed.extend(setting["name"] for topic in call.request["topics"] for setting in topic["settings"])
-        return call.forward()
-
-    proxy.rules = {DESCRIBE_CONFIGS: describe, INCREMENTAL_ALTER_CONFIGS: change}
-    return changed
-
-
-def act_as_confluent_cloud(proxy: Proxy) -> None:
-    def objection(_: str, setting: Message) -> str | None:
-        name, value = setting["name"], setting["value"]
-        is_refused = name == "flush.ms" or (name == "segment.ms" and int(value) < 600_000) or (name == "max.message.bytes" and int(value) > 8 << 20)
-        return f"{name} may not be {value} here" if is_refused else None
-
-    proxy.lacks = {DESCRIBE_LOG_DIRS}
-    proxy.rules = refuse_settings(objection)
 
 
 def act_as_kfake(proxy: Proxy) -> None:

@@ -2,25 +2,19 @@
 logins and rebuilt batches, for all commands that read."""
 
 import signal
+from dataclasses import replace
 
 from tests.hosted.moves import MoveTestCase
-from tests.hosted.stand_ins import (
-    GZIP,
-    NO_CODEC,
-    EventHubs,
-    act_as_confluent_cloud,
-    act_as_msk,
-    act_as_msk_serverless,
-    act_as_redpanda,
-    act_as_warpstream,
-    act_as_warpstream_source,
-)
+from tests.hosted.services import CONFLUENT_CLOUD, EVENT_HUBS, EVENT_HUBS_PREMIUM, GZIP, MSK_SERVERLESS, NO_CODEC, REDPANDA, WARPSTREAM
+from tests.hosted.stand_ins import StandIn, act_as_msk, act_as_warpstream_source
 from tests.situations.clusters import produce
 from tests.support.api_keys import ALTER_CONFIGS
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 
 NINETY_DAYS, CENTURY = "7776000000", "3153600000000"
 LINES = [f"{number:>1000}" for number in range(3000)]
+# These tests are about records. The table has the limits on settings.
+HUB, PREMIUM_HUB = (replace(tier, bounds={}, lacks=tier.lacks - {ALTER_CONFIGS}) for tier in (EVENT_HUBS, EVENT_HUBS_PREMIUM))
 
 
 class EventHubsTest(MoveTestCase):
@@ -37,7 +31,7 @@ class EventHubsTest(MoveTestCase):
     def test_requests_stay_below_its_limit(self):
         self.source.set("orders", "max.message.bytes", 4_000_000)
         self.write(LINES, "batch.size=2000000", "max.request.size=4000000", "linger.ms=60000")
-        hub = EventHubs(self.target.proxy)
+        hub = StandIn(self.target, HUB)
         self.assertIn("the target closes connections at large requests", self.mirror().output)
         self.assert_copied()
         closed = hub.closed
@@ -47,19 +41,19 @@ class EventHubsTest(MoveTestCase):
 
     def test_throttled_writes_are_sent_again(self):
         self.write(LINES[:100])
-        hub = EventHubs(self.target.proxy, throttled_writes=range(0, 1000, 2))
+        hub = StandIn(self.target, HUB, throttled_writes=range(0, 1000, 2))
         self.assert_mirror_and_restore_copy()
         self.assertGreaterEqual(hub.throttled, 2)
 
     def test_batches_are_unpacked_for_a_tier_without_codecs(self):
         self.write(LINES, "compression.type=gzip", "batch.size=900000", "linger.ms=60000")
-        hub = EventHubs(self.target.proxy)
+        hub = StandIn(self.target, HUB)
         for run in self.assert_mirror_and_restore_copy():
             self.assert_line_of_error(run, ["UNSUPPORTED_FOR_MESSAGE_FORMAT", "written without compression"])
         self.assertEqual((hub.codecs, hub.closed), ({NO_CODEC}, 0))
 
     def test_premium_gets_gzip_as_it_is_and_no_other_codec(self):
-        hub = EventHubs(self.target.proxy, is_premium=True)
+        hub = StandIn(self.target, PREMIUM_HUB)
         self.write(LINES[:100], "compression.type=gzip")
         self.assertEqual((self.mirror().complaints, hub.codecs), ([], {GZIP}))
         self.write(LINES[:100], "compression.type=zstd")
@@ -69,14 +63,14 @@ class EventHubsTest(MoveTestCase):
     def test_append_times_of_a_source_are_kept(self):
         self.source = self.new_cluster("stamping", "--property", "log.message.timestamp.type=LogAppendTime")
         self.source.create("orders")
-        EventHubs(self.source.proxy)
+        StandIn(self.source, HUB)
         self.source.produce("orders", 0, range(10))
         self.assert_mirror_and_restore_copy()
 
     def test_doctor_names_what_it_lacks_and_a_hub_with_append_time(self):
         self.target.create("orders")
         for cluster in self.source, self.target:
-            EventHubs(cluster.proxy)
+            StandIn(cluster, HUB)
         self.target.proxy.lacks.add(ALTER_CONFIGS)
         plan = self.plan(expected=EXIT_RUNTIME)
         self.assert_planned(plan, "requests", "warning", "lacks OffsetForLeaderEpoch", "unclean election")
@@ -101,7 +95,7 @@ class FixedCleanupPolicyTest(MoveTestCase):
         self.assertEqual(self.target.settings("orders")["retention.ms"], NINETY_DAYS)
 
     def test_warpstream_gets_later_changes_by_the_older_request(self):
-        act_as_warpstream(self.target.proxy, self.policy_of)
+        StandIn(self.target, WARPSTREAM)
         self.assert_compacted_from_creation()
         self.source.set("orders", "segment.ms", 800_000)
         plan = self.plan()
@@ -111,11 +105,11 @@ class FixedCleanupPolicyTest(MoveTestCase):
         self.assertEqual(self.target.settings("orders"), self.source.settings("orders") | {"message.timestamp.type": "CreateTime"})
 
     def test_msk_serverless_gets_the_policy_though_it_refuses_other_settings(self):
-        act_as_msk_serverless(self.target.proxy, self.policy_of)
+        StandIn(self.target, MSK_SERVERLESS)
         self.assert_compacted_from_creation()
 
     def test_a_topic_that_was_created_with_another_policy_fails(self):
-        act_as_msk_serverless(self.target.proxy, self.policy_of)
+        StandIn(self.target, MSK_SERVERLESS)
         self.target.create("orders")
         self.assert_planned(self.plan(expected=EXIT_RUNTIME), "topic settings", "failed", "keep less", "delete instead of compact")
         self.assertIn("cleanup.policy=delete instead of compact", self.mirror(expected=EXIT_RUNTIME).stderr)
@@ -148,13 +142,13 @@ class OtherServicesTest(MoveTestCase):
         self.source.create("orders")
         self.source.set("orders", "cleanup.policy", "compact,delete")
         self.source.produce("orders", 0, range(10))
-        act_as_redpanda(self.source.proxy)
+        StandIn(self.source, REDPANDA)
         self.assertEqual([self.mirror().complaints, self.restore().complaints], [[], []])
         for topic in "orders", "restored.orders":
             self.assertEqual(self.target.settings(topic)["delete.retention.ms"], CENTURY)
 
     def test_a_setting_that_redpanda_hides_is_sent_once(self):
-        changed = act_as_redpanda(self.target.proxy)
+        changed = StandIn(self.target, REDPANDA).changed
         self.source.set("orders", "segment.index.bytes", 1_000_000)
         flow = self.file("mm2.properties", "clusters=a,b", f"a.bootstrap.servers={self.source.proxy.address}", "a->b.enabled=true",
                          f"b.bootstrap.servers={self.target.proxy.address}")
@@ -168,7 +162,7 @@ class OtherServicesTest(MoveTestCase):
         self.assertLessEqual(changed.count("segment.index.bytes"), 1)
 
     def test_confluent_cloud_gets_all_settings_that_it_allows(self):
-        act_as_confluent_cloud(self.target.proxy)
+        StandIn(self.target, CONFLUENT_CLOUD)
         for name, value in ("segment.ms", 1000), ("retention.ms", NINETY_DAYS), ("segment.bytes", 60_000_000):
             self.source.set("orders", name, value)
         self.source.produce("orders", 0, range(10))

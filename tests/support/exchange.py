@@ -31,7 +31,7 @@ APIS: dict[int, tuple[int, Layout | None]] = {
         "members", [("id", TEXT), ("client", TEXT), ("host", TEXT), ("metadata", BYTES), ("assignment", BYTES)])])]),
     api_keys.DELETE_TOPICS: (1, NAMED_ERRORS),
     api_keys.DELETE_RECORDS: (0, [THROTTLE, ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("start", "q"), ERROR])])]),
-    api_keys.INIT_PRODUCER_ID: (0, [THROTTLE, ERROR, ("producer", "q"), ("epoch", "h")]),
+    api_keys.INIT_PRODUCER_ID: (0, None),
     api_keys.ADD_PARTITIONS_TO_TXN: (0, [THROTTLE, PARTITION_ERRORS]),
     api_keys.END_TXN: (0, [THROTTLE, ERROR]),
     api_keys.CREATE_ACLS: (1, [THROTTLE, ("items", [ERROR, ("reason", TEXT)])]),

@@ -15,6 +15,7 @@ from tests.support.api_keys import (
     DESCRIBE_CONFIGS,
     FETCH,
     INCREMENTAL_ALTER_CONFIGS,
+    INIT_PRODUCER_ID,
     LIST_GROUPS,
     LIST_OFFSETS,
     METADATA,
@@ -81,6 +82,7 @@ RESPONSES: dict[int, Layout] = {
     CREATE_PARTITIONS: [("throttle_ms", "i"), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT)])],
     OFFSET_FETCH: [("throttle_ms", "i", 3), ("topics", COMMITTED_TOPIC, 0, 7), ("error", "h", 2, 7),
                    ("groups", [("name", TEXT), ("topics", COMMITTED_TOPIC), ("error", "h")], 8)],
+    INIT_PRODUCER_ID: [("throttle_ms", "i"), ("error", "h"), ("producer", "q"), ("epoch", "h")],  # up to version 1
     SASL_HANDSHAKE: [("error", "h"), ("mechanisms", (TEXT,))],
     API_VERSIONS: [("error", "h"), ("apis", [("key", "h"), ("min", "h"), ("max", "h")]), ("throttle_ms", "i", 1)],
     OFFSET_FOR_LEADER_EPOCH: [("throttle_ms", "i"),

@@ -40,6 +40,7 @@ class Call:
         self.api, version, self._number, name_bytes = struct.unpack_from(">hh4sh", frame)
         self._frame, self._broker, self._codec = frame, broker, Codec(self.api, version)
         self.request_bytes = len(frame)
+        self.connection: object = broker  # the same for all requests of one connection
         self._header = frame[:10 + max(name_bytes, 0) + self._codec.is_flexible]
         self._response_header = self._number + bytes(self._codec.is_flexible and self.api != API_VERSIONS)
         self.request = self._codec.decode(REQUESTS[self.api], io.BytesIO(frame[len(self._header):])) if self.api in REQUESTS else {}
@@ -70,6 +71,7 @@ class Proxy(TcpProxy):
     def __init__(self) -> None:
         self.release: str | None = None  # of RELEASES; None: one with topic ids
         self.lacks: set[int] = set()  # API keys that new connections are not offered
+        self.versions: dict[int, int] = {}  # the highest that they are offered, by API key
         self.rules: Rules = {}
         self.mistakes: list[str] = []  # exceptions of rules
         super().__init__(free_port_range(1))
@@ -110,4 +112,4 @@ class Proxy(TcpProxy):
             return -1
         if release := self.release:
             offered = min(offered, dict(enumerate(RELEASES[release])).get(api, -1))
-        return min(offered, VERSIONS_MAX.get(api, offered))
+        return min(offered, self.versions.get(api, offered), VERSIONS_MAX.get(api, offered))
