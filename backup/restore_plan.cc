@@ -5,15 +5,18 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
+#include "backup/store/failed_reads.h"
+#include "log/in_parallel.h"
 #include "log/status.h"
 
 namespace slipstream {
 namespace {
 
-constexpr size_t kObjectsNamedMax = 3, kRestorePointsKeptMax = 6;
+constexpr size_t kObjectsNamedMax = 3, kArchiveProbesAtOnce = 32, kRestorePointsKeptMax = 6;
 
 // Notes that the ranges of a partition go on at `next`, after those so far have reached `reached`.
 void NoteHole(PlannedPartition& partition, Offset reached, Offset next) {
@@ -141,8 +144,10 @@ absl::StatusOr<RestorePoint> ReadRestorePoint(const Catalog& catalog, const Rest
     if (later.restore_point && later.restore_point->summary.entry == summary.entry) head = std::move(later);
   }
   if (!head.restore_point || head.restore_point->summary.entry != summary.entry)
-    return absl::DataLossError(
-        absl::StrCat(catalog.store().location(), " lacks the restore point of entry ", summary.entry));
+    return IsArchived(head.damage)
+               ? head.damage
+               : absl::DataLossError(
+                     absl::StrCat(catalog.store().location(), " lacks the restore point of entry ", summary.entry));
   return *std::move(head.restore_point);
 }
 
@@ -226,16 +231,39 @@ absl::StatusOr<RestorePlan> PlanFromIndex(const RangeIndex& index, RestorePoint 
   return builder.Finish();
 }
 
-absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects, bool may_be_larger) {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> stored, store.List(kDataFolder, ""));
+absl::StatusOr<std::vector<std::string>> FindArchived(ObjectStore& store, const std::vector<StoredObject>& stored,
+                                                      const RestorePlan& plan) {
+  std::vector<std::string> suspects;
+  for (const StoredObject& object : plan.objects) {
+    const auto found = std::ranges::lower_bound(stored, object.name, {}, &StoredObject::name);
+    if (found != stored.end() && found->name == object.name && found->may_be_archived) suspects.push_back(object.name);
+  }
+
+  std::vector<std::string> archived;
+  for (size_t first = 0; first < suspects.size(); first += kArchiveProbesAtOnce) {
+    std::vector<absl::Status> reads(std::min(kArchiveProbesAtOnce, suspects.size() - first));
+    InParallel(reads.size(), reads.size(), [&](size_t i) {
+      std::array<char, 1> first_byte{};
+      reads[i] = store.ReadRange(suspects[first + i], 0, first_byte);
+    });
+    for (size_t i = 0; i < reads.size(); ++i) {
+      if (IsArchived(reads[i]))
+        archived.push_back(suspects[first + i]);
+      else if (!IsLost(reads[i]))
+        SLIP_RETURN_IF_ERROR(reads[i]);
+    }
+  }
+  return archived;
+}
+
+absl::Status CheckObjects(const ObjectStore& store, const std::vector<StoredObject>& stored, const RestorePlan& plan) {
   std::vector<std::string> faults;
-  for (const StoredObject& object : objects) {
+  for (const StoredObject& object : plan.objects) {
     const auto found = std::ranges::lower_bound(stored, object.name, {}, &StoredObject::name);
     if (found == stored.end() || found->name != object.name)
       faults.push_back(absl::StrCat(object.name, " is missing"));
-    else if (may_be_larger ? found->size < object.size : found->size != object.size)
-      faults.push_back(absl::StrCat(object.name, " has ", found->size, " bytes instead of ",
-                                    may_be_larger ? "at least " : "", object.size));
+    else if (found->size < object.size)
+      faults.push_back(absl::StrCat(object.name, " has ", found->size, " bytes instead of at least ", object.size));
   }
   if (faults.empty()) return absl::OkStatus();
   const size_t more = faults.size() - std::min(faults.size(), kObjectsNamedMax);

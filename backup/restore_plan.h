@@ -71,7 +71,11 @@ inline absl::StatusOr<bool> AnyPartition(const TopicPartition&) { return true; }
 // REQUIRES: the index covers the topics.
 absl::StatusOr<RestorePlan> PlanFromIndex(const RangeIndex& index, RestorePoint restore_point, size_t ranges_max);
 
-// Checks by their names and sizes that the store has these objects. kDataLoss names the first few that differ.
-absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects, bool may_be_larger);
+// Checks by their names and sizes that `stored`, the listing of data/, has the objects of a plan. kDataLoss names the
+// first few that differ.
+absl::Status CheckObjects(const ObjectStore& store, const std::vector<StoredObject>& stored, const RestorePlan& plan);
+// Returns the objects of the plan that must be retrieved first. Reads one byte of each that `stored` shows as archived.
+absl::StatusOr<std::vector<std::string>> FindArchived(ObjectStore& store, const std::vector<StoredObject>& stored,
+                                                      const RestorePlan& plan);
 
 }  // namespace slipstream

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/store/failed_reads.h"
 #include "log/status.h"
 #include "settings/printable.h"
 #include "settings/time/point_in_time.h"
@@ -27,7 +28,7 @@ void WarnOfTimesOutOfOrder(const std::vector<RestorePointSummary>& restore_point
 }  // namespace
 
 absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise) {
-  if (absl::IsUnauthenticated(status)) return WithExitCode(status, ExitCode::kAuthentication);
+  if (absl::IsUnauthenticated(status) || IsArchived(status)) return WithExitCode(status, ExitCode::kAuthentication);
   if (absl::IsInvalidArgument(status)) return WithExitCode(status, ExitCode::kUsage);
   return WithExitCode(status, absl::IsDataLoss(status) ? ExitCode::kDivergence : otherwise);
 }
@@ -41,6 +42,7 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(std::unique_ptr<ObjectStore> sto
   if (indexed) index.emplace(std::move(indexed));
   SLIP_ASSIGN_OR_RETURN(BackupHistory history,
                         WithBackupExitCode(ReadHistory(catalog, index ? &*index : nullptr), ExitCode::kCannotStart));
+  if (const absl::Status archived = catalog.CheckNothingIsArchived(); !archived.ok()) warn(archived.message());
   return OpenedBackup{std::move(store), std::move(catalog), std::move(history), std::move(warn), std::move(index)};
 }
 

@@ -140,6 +140,7 @@ absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& che
   if (!removed_id.empty())
     return absl::UnauthenticatedError(absl::StrCat("the key of --key-file was removed, as ", store_.location(), "/",
                                                    NameOfKeyRemoval(removed_id), " says; use a current key"));
+  SLIP_RETURN_IF_ERROR(keys.archived);
   if (!keys.damaged.empty())
     return absl::DataLossError(absl::StrCat(store_.location(), "/", kKeysFolder, keys.damaged.front(),
                                             " is damaged, and --key-file opens no other key; restore that object, or "

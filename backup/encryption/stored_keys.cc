@@ -16,6 +16,7 @@
 #include "backup/format/backup_file.h"
 #include "backup/format/json_forms.h"
 #include "backup/object_names.h"
+#include "backup/store/failed_reads.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -68,6 +69,7 @@ absl::StatusOr<StoredKeys> ReadStoredKeysOnce(ObjectStore& store) {
     const absl::StatusOr<std::string> text = store.Read(kKeysFolder + id);
     if (absl::IsNotFound(text.status())) continue;  // it was removed meanwhile
     if (!text.ok() && !absl::IsDataLoss(text.status())) return text.status();
+    if (IsArchived(text.status())) keys.archived = text.status();
     keys.ids.push_back(id);
     if (std::optional<StoredKey> key = ParseStoredKey(id, text.value_or("")))
       keys.whole.push_back(*std::move(key));

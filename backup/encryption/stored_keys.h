@@ -27,6 +27,7 @@ struct StoredKey {
 struct StoredKeys {
   std::vector<StoredKey> whole;      // also those of a first run that has not got to begin the backup
   std::vector<std::string> damaged;  // their ids
+  absl::Status archived;             // the error of one of these, if a retrieval would repair it
   // The other damaged ones, each with the id of its whole copy. A copy is the text with one more line break.
   std::map<std::string, std::string> repaired;
   std::vector<StoredKey> removed;  // whole, but beside a note of removal. Only KeyRing can tell, and moves them here

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "log/crc32c.h"
+#include "log/debug_log.h"
 #include "log/on_pool.h"
 
 namespace slipstream {
@@ -176,6 +177,8 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
   for (const DataObject& object : entry.objects) named_.push_back({object.name, object.size});
   if (!entry.restore_point) co_return appended;
   newest_restore_point_ = catalog_.head().restore_point;
+  SLIP_DEBUG("decision", "entry ", number,
+             " stores a restore point; partitions that lack records: ", entry.restore_point->partitions_lacking);
   ++restore_points_stored_;
   on_change_();
   co_return appended;

@@ -14,6 +14,7 @@
 #include "fetcher/client/selection.h"
 #include "fetcher/client/topic_filter.h"
 #include "fetcher/follow/notice_joiner.h"
+#include "jobs/amounts.h"
 #include "jobs/exit_code.h"
 #include "jobs/restore/record_choice.h"
 #include "jobs/restore/restore_ranges.h"
@@ -145,16 +146,28 @@ void WarnIfFarBefore(const RestorePlan& plan, const OpenedBackup& backup, const 
                              FormatPointInTime(wanted), ": the backup has none in between"));
 }
 
-absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
+absl::Status RefuseArchivedCatalog(const OpenedBackup& backup) {
+  return WithExitCode(
+      Annotate(backup.catalog.CheckNothingIsArchived(), "only --accept-gaps restores without a retrieval"),
+      ExitCode::kAuthentication);
+}
+
+absl::Status RefuseGaps(const RestorePlan& plan, const OpenedBackup& backup) {
+  const bool lacks_ranges =
+      std::ranges::any_of(plan.partitions, [](const auto& each) { return each.second.lacks_ranges; });
+  const bool has_unknown_end =
+      std::ranges::any_of(plan.partitions, [](const auto& each) { return each.second.mark.end_is_unknown; });
+  if (lacks_ranges || has_unknown_end) SLIP_RETURN_IF_ERROR(RefuseArchivedCatalog(backup));
+
   std::string earlier;
-  for (const RestorePointSummary& restore_point : history.restore_points)
+  for (const RestorePointSummary& restore_point : backup.history.restore_points)
     if (restore_point.entry < plan.summary.entry && restore_point.partitions_lacking == 0)
       earlier = absl::StrCat(", or choose the last complete restore point: --at '",
                              FormatPointInTime(restore_point.time), "'");
-  return WithExitCode(
-      absl::OutOfRangeError(
-          absl::StrCat("this restore point lacks records; add --accept-gaps to restore the intact records", earlier)),
-      ExitCode::kGap);
+  return WithExitCode(absl::OutOfRangeError(absl::StrCat(
+                          "this restore point lacks records; add --accept-gaps to restore the intact records", earlier,
+                          lacks_ranges ? absl::StrCat(". ", kRecheckAdvice) : "")),
+                      ExitCode::kGap);
 }
 
 // Returns a sentence that names the last intact restore point before this one; "": there is none.
@@ -175,7 +188,7 @@ std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePo
 // With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other topics.
 absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup, const RestorePlan& plan,
                           const RestoreRequest& request) {
-  if (!absl::IsDataLoss(listed)) return WithBackupExitCode(listed, ExitCode::kCannotStart);
+  if (listed.ok()) return listed;
   const bool has_other_topics = !request.target.empty() && plan.source.topics.size() > 1;
   if (request.accepts_gaps || ((request.check || has_other_topics) && !request.dry_run)) {
     backup.warn(listed.message());
@@ -190,10 +203,12 @@ absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup
 // The newest restore point that can be read may be much older than the user thinks.
 absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreRequest& request, bool resumes) {
   if (backup.catalog.damage().ok() || !request.at.empty() || resumes || request.accepts_gaps) return absl::OkStatus();
-  return WithExitCode(
-      absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest restore point, or give "
-                          "--at an intact one from `backup list`"),
-      ExitCode::kDivergence);
+  SLIP_RETURN_IF_ERROR(RefuseArchivedCatalog(backup));
+  return WithExitCode(absl::DataLossError(absl::StrCat(
+                          "the catalog is damaged; add --accept-gaps for the newest restore point, or give "
+                          "--at an intact one from `backup list`. ",
+                          kRecheckAdvice)),
+                      ExitCode::kDivergence);
 }
 
 // Somebody who wants no history of all topics still needs each key of a compacted one, such as _schemas.
@@ -334,10 +349,10 @@ bool HasGapOutside(const RestorePlan& plan, const PartitionRanges& ranges) {
 // not, so that their loss stops nothing. It costs a download, so it is only for a backup that may lack something.
 // `listed`: the result of CheckObjects, before and after.
 absl::Status NarrowPlan(const OpenedBackup& backup, const PartitionRanges& ranges, bool appends, RestorePlan& plan,
-                        absl::Status& listed) {
+                        const std::vector<StoredObject>& stored, absl::Status& listed) {
   SLIP_ASSIGN_OR_RETURN(const NeedsOfRanges needs, FindNeededRanges(*backup.store, plan, ranges));
   SLIP_ASSIGN_OR_RETURN(plan, PlanNeededRanges(backup, plan, needs, appends));
-  if (!listed.ok()) listed = CheckObjects(*backup.store, plan.objects, /*may_be_larger=*/true);
+  if (!listed.ok()) listed = CheckObjects(*backup.store, stored, plan);
   bool is_explained = false;
   for (const auto& [name, needed] : needs) {
     is_explained |= needed.has_damage || needed.lacks_outcome;
@@ -354,10 +369,12 @@ absl::Status NarrowPlan(const OpenedBackup& backup, const PartitionRanges& range
 // Reports the plan and its flaws, and refuses those that the flags do not accept.
 absl::StatusOr<PlannedRestore> AnnouncePlan(RestorePlan plan, PartitionRanges ranges, const OpenedBackup& backup,
                                             const RestoreRequest& request, RestoreEvents& events, bool resumes) {
-  absl::Status listed = CheckObjects(*backup.store, plan.objects, /*may_be_larger=*/true);
+  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> stored,
+                        WithBackupExitCode(backup.store->List(kDataFolder, ""), ExitCode::kCannotStart));
+  absl::Status listed = CheckObjects(*backup.store, stored, plan);
   if (!ranges.empty() && (absl::IsDataLoss(listed) || request.accepts_gaps || HasGapOutside(plan, ranges)))
     SLIP_RETURN_IF_ERROR(
-        WithBackupExitCode(NarrowPlan(backup, ranges, request.appends, plan, listed), ExitCode::kCannotStart));
+        WithBackupExitCode(NarrowPlan(backup, ranges, request.appends, plan, stored, listed), ExitCode::kCannotStart));
 
   RestoreCosts costs = EstimateCosts(plan);
   for (const auto& [name, range] : ranges) {
@@ -369,9 +386,16 @@ absl::StatusOr<PlannedRestore> AnnouncePlan(RestorePlan plan, PartitionRanges ra
   }
 
   PlannedRestore restore{std::move(plan), costs, std::move(ranges), std::make_shared<LostRangeReporter>(backup.warn)};
+  SLIP_ASSIGN_OR_RETURN(restore.archived,
+                        WithBackupExitCode(FindArchived(*backup.store, stored, restore.plan), ExitCode::kCannotStart));
   events.OnPlan(restore, resumes);
+  // A range, or a resumed run, may end without reading them.
+  if (!restore.archived.empty())
+    backup.warn(absl::StrCat(Counted(restore.archived.size(), "object", "objects"),
+                             " of this restore must be retrieved from the archive, such as ", restore.archived.front(),
+                             "; --dry-run lists all, for `aws s3api restore-object`"));
   if (!resumes) WarnIfFarBefore(restore.plan, backup, request.at);
-  if (WarnOfFlaws(backup, restore.plan) && !request.accepts_gaps) return RefuseGaps(restore.plan, backup.history);
+  if (WarnOfFlaws(backup, restore.plan) && !request.accepts_gaps) return RefuseGaps(restore.plan, backup);
   SLIP_RETURN_IF_ERROR(CheckListing(listed, backup, restore.plan, request));
   if (request.accepts_gaps || request.check)
     restore.plan.on_damage = [lost = restore.lost](const PlannedRange& range, const absl::Status& why) {

@@ -53,6 +53,7 @@ struct PlannedRestore {
   RestoreCosts costs;
   PartitionRanges ranges;                   // of all partitions; empty: they are restored whole
   std::shared_ptr<LostRangeReporter> lost;  // that a reader has passed
+  std::vector<std::string> archived = {};   // the objects of the plan that must be retrieved first
 
   // `noted`: the restore point that an earlier run with the same --at has chosen; nullptr: there is none.
   // `noted_ranges`: what that run has made of the same flags for a range. `begun`: the topics that it has begun.

@@ -2,13 +2,18 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "backup/store/failed_reads.h"
 #include "jobs/amounts.h"
 #include "jobs/opened_backup.h"
+#include "log/status.h"
 
 namespace slipstream {
 
 absl::Status FailureOfPartitions(const ClusterRestoreTotals& totals, absl::string_view way_out) {
   if (totals.failed_partitions == 0) return absl::OkStatus();
+  if (IsArchived(totals.first_failure))
+    return WithExitCode(Annotate(totals.first_failure, "the restore is not finished"), ExitCode::kAuthentication);
+
   const bool is_damage = absl::IsDataLoss(totals.first_failure);
   const absl::string_view resumes = is_damage
                                         ? "the same command resumes, and with --accept-gaps it passes what is damaged"

@@ -12,6 +12,7 @@
 #include "jobs/restore/append/append_choice.h"
 #include "jobs/restore/restore_retention.h"
 #include "mirror/cluster_restore.h"
+#include "settings/printable.h"
 #include "settings/time/point_in_time.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -42,11 +43,12 @@ void RestorePrinter::OnPlan(const PlannedRestore& restore, bool resumes) {
   const RestoreCosts& costs = restore.costs;
   const std::optional<Timestamp> at = resumes ? std::nullopt : ParsePointInTime(flags_.at).value_or(std::nullopt);
   if (is_json_) {
-    std::vector<std::string> objects;  // archived ones must be retrieved first
+    std::vector<std::string> objects;
     for (const StoredObject& object : flags_.dry_run ? plan.objects : std::vector<StoredObject>())
       objects.push_back(object.name);
     PrintJsonLine({{"type", "plan"},
                    {"objects", flags_.dry_run ? nlohmann::json(objects) : nlohmann::json()},
+                   {"archived", restore.archived},
                    {"at", at ? nlohmann::json(JsonTime(*at)) : nlohmann::json()},
                    {"resumes", resumes},
                    {"age_seconds", std::chrono::duration<double>(backup_.age()).count()},
@@ -68,6 +70,9 @@ void RestorePrinter::OnPlan(const PlannedRestore& restore, bool resumes) {
             Counted(restore.partitions(), "partition", "partitions"),
             HumanBytes(static_cast<double>(costs.download_bytes)), Counted(costs.requests, "request", "requests"),
             HumanBytes(static_cast<double>(costs.disk_bytes)), flags_.target.empty() ? "on the disk" : "to write");
+    if (flags_.dry_run)
+      for (const std::string& name : restore.archived)
+        PrintTo(stdout, "archived: {}/{}\n", backup_.store->location(), Printable(name));
   }
   std::fflush(stdout);
 }

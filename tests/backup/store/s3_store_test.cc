@@ -291,10 +291,10 @@ TEST_F(S3StoreTest, RefusalsNameTheirRemedyAndNoSecret) {
       {S3Error(400, "InvalidToken", "<Message>bad: the-token</Message>"), "check the keys from the environment"}};
   for (const auto& [response, remedy] : cases) {
     bucket_.script.assign(2, response);
-    const absl::Status status = store().Read("a").status();
+    const absl::Status status = store().Read("data/a").status();
     EXPECT_TRUE(absl::IsUnauthenticated(status)) << status;
     EXPECT_THAT(status.ToString(),
-                AllOf(HasSubstr("s3://bucket/east/a"), HasSubstr(remedy), Not(HasSubstr("the-token"))));
+                AllOf(HasSubstr("s3://bucket/east/data/a"), HasSubstr(remedy), Not(HasSubstr("the-token"))));
   }
   bucket_.script.assign(3, S3Error(403, "AccessDenied"));
   EXPECT_THAT(Create("a", "x").ToString(), HasSubstr("s3:PutObject"));
