@@ -145,7 +145,7 @@ class DoctorTest(ProgramTestCase):
         """Returns (result, text) by cluster and check."""
         config = self.write("mm2.properties", "clusters = east, west", "east->west.enabled = true", *lines)
         run = self.check(code, "doctor", "--config", config, "--format", "json")
-        checks = [json.loads(line) for line in run.stdout.splitlines()][:-1]
+        checks = self.lines(run, "check")
         self.assertEqual({line["flow"] for line in checks}, {"east->west"})
         return {(line["cluster"], line["check"]): (line["result"], line["text"]) for line in checks}
 

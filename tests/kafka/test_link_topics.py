@@ -43,10 +43,13 @@ class PromoteByTopicTest(TopicsTestCase):
         in_transaction.stdin.close()
         self.assertEqual(in_transaction.wait(60), EXIT_DONE)
         self.assertRegex(self.promote(config, "shop", expected=EXIT_RUNTIME).stderr, r"records still arrive at the source in shop, from producer \d+")
+        self.assertIn("records still arrive at the source in shop", self.promote(config, expected=EXIT_RUNTIME).stderr)
+        self.assertIn("to do: group lingering still has members", self.promote(config, extra=("--dry-run",)).stdout)
         self.assertIn("the link would continue with 2 topics", self.promote(config, "bill.*", extra=("--dry-run",)).stdout)
 
         first = self.promote(config, "bill.*").stdout
         self.assertIn("group lingering still has members at the source", first)
+        self.assertIn("to do: group lingering still has members", first)
         self.assertIn("group both also reads shop", first)
         self.assertGreaterEqual(int(re.search(r"get ids above (\d+)", first)[1]), 10_000_000)
         self.driver.stop_reader("lingering")

@@ -2,13 +2,15 @@
 
 import collections
 import json
+import re
+import shlex
 import signal
 import time
 
 from tests.kafka.applications import PATIENCE_SECONDS, Applications
 from tests.kafka.guides import code_blocks, shell_line, with_places
 from tests.kafka.harness import LONG_SESSIONS
-from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, kafka_script
 from tests.kafka.moves import (
     DESCRIBE_SCHEMAS,
     DOCTOR,
@@ -30,7 +32,7 @@ from tests.kafka.moves import (
     wait,
 )
 from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_DONE, ProgramTestCase
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 
 LINK_PROPERTIES = code_blocks("migrate-a-cluster.md")[0]
 
@@ -307,7 +309,12 @@ class MoveTest(ProgramTestCase):
         def by_link():
             link = self.start_link()
             self.wait_for_copy(link, "orders")
-            self.do(PROMOTE_THE_REST)
+            refused = self.begin(PROMOTE_THE_REST)
+            self.assertEqual(refused.wait(PATIENCE_SECONDS), EXIT_RUNTIME, str(refused))
+            self.assertIn("group sharers: the share group would skip its backlog", refused.output)
+            for arguments in re.findall(r"\$ kafka-share-groups (.*)", refused.stdout):
+                kafka_script("--version", "4.4.0", "run", "org.apache.kafka.tools.consumer.group.ShareGroupCommand", *shlex.split(arguments))
+            self.assertNotIn("sharers", self.do(PROMOTE_THE_REST).stdout)
             self.assertEqual(link.wait(PATIENCE_SECONDS), EXIT_DONE, str(link))
             self.assertIn("share group sharers is not copied", link.stderr)
 

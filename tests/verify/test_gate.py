@@ -51,13 +51,15 @@ class ClustersGateTest(GateTestCase):
     def test_the_screen_has_each_verdict_and_what_to_do(self):
         self.mirror("--group", ".*")
         words = "verify", "--complete", url(self.source), url(self.target), "--exclude", "quiet"
-        self.assertEqual(self.check(EXIT_DONE, *words).stdout,
-                         "proven   1 topic, 1 partition, the settings of 1 topic, 1 group\n"
+        self.assertEqual(re.sub(r"\d+ s old", "N s old", self.check(EXIT_DONE, *words).stdout),
+                         "proven   1 topic, 1 partition, retention and compaction of 1 topic, 1 group\n"
                          "excused  topic quiet: a flag or setting explains the difference (--exclude)\n"
-                         "complete: all is proven or excused; only --records compares the records\n")
+                         "to do    orders: the source's newest record is less than N s old; if these offsets still grow, stop the producers\n"
+                         f"       $ kafka-get-offsets --bootstrap-server {self.source.proxy.address} --topic orders\n"
+                         "complete: all is proven or excused; only --records compares the records; 1 to do before the move\n")
         self.target.commit("billing", "orders", 0, 9)
         self.assertRegex(self.check(EXIT_DIVERGENCE, *words).stdout,
-                         r"\nshort +group billing: .*\n +to do +.*--excuse 'group:billing'\nnot complete: 1 item is short\n\Z")
+                         r"\nshort +group billing: .*\n +fix +.*--excuse 'group:billing'\nto do .*\n.*\nnot complete: 1 item is short; 1 to do .*\n\Z")
 
     def test_equal_ends_prove_nothing_but_equal_records_do(self):
         self.target.create("quiet")
@@ -398,9 +400,9 @@ class StoredGateTest(GateTestCase):
         store = self.back_up()
         self.target.create("orders")
         sides = store, url(self.target), "--topic", "orders"
-        self.assertIn("to do  run the restore", self.screen(*sides))
+        self.assertIn("fix    run the restore", self.screen(*sides))
         self.target.produce("orders", 0, range(5))
-        self.assertIn("to do  give the --at of the restore", self.screen(*sides))
+        self.assertIn("fix    give the --at of the restore", self.screen(*sides))
         for flags, warns in ((), True), (("--group", ".*"), False):
             self.assertEqual("no group is checked" in self.check(EXIT_DIVERGENCE, "verify", "--complete", *sides, *flags).stderr, warns)
 
