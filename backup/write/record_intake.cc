@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "backup/catalog.h"
+#include "backup/write/tail_changes.h"
 #include "log/crc32c.h"
 #include "log/on_pool.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -101,6 +103,10 @@ void RecordIntake::OnRecords(Cursor& cursor, const PartitionData& data, const Re
   consumers_.NoteFetched(partition, data.records.bytes.size(), is_full);
   switch (partition.step) {
     case CopyStep::kCopying:
+      // The fetch of the last batch names no epoch, so its success does not end that trouble.
+      if (TroubleOf(partition.trouble) == TroubleKind::kDiverged)
+        if (const absl::Status epochs = CheckLastEpochIsHighest(partition.tail); !epochs.ok())
+          return Fail(partition, epochs);
       partition.trouble = absl::OkStatus();
       return cursor.Advance(partition.tail.end, LastEpochOf(partition.tail));
     case CopyStep::kReadingLastRecord:

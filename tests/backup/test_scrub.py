@@ -158,6 +158,27 @@ class ScrubTest(RestoreTestCase):
         self.assertEqual(self.in_backup().stdout.splitlines(), ["public"])
         self.assert_one_line(EXIT_USAGE, ["needs --keep"], *self.backup_args("--recopy-compacted"))
 
+    def test_decreasing_leader_epochs_do_not_restart_the_copy(self):
+        source = self.home / "source" / "orders-0" / f"{0:020}.log"
+        self.produce("orders", "monday")
+        self.leader.terminate()
+        self.use_leader("source")  # with the next epoch
+        self.produce("orders", "tuesday")
+        self.produce("orders", "wednesday")
+        self.leader.terminate()
+        log, last = bytearray(source.read_bytes()), 0
+        for _ in range(2):
+            last += 12 + int.from_bytes(log[last + 8:last + 12], "big")
+        self.assertGreater(log[last + 12:last + 16], log[12:16])
+        log[last + 12:last + 16] = log[12:16]
+        source.write_bytes(log)
+
+        self.use_leader("source")
+        backup = self.start(*self.backup_args("--interval", "1s"))
+        backup.wait_for_output("orders-0.*leader epochs decrease")
+        self.assertEqual(self.last_progress(backup, "records"), 3)
+        backup.kill()
+
     def test_each_life_of_a_topic_is_listed(self):
         self.produce("orders", *numbered("first"))
         times = [self.back_up()]
