@@ -146,6 +146,21 @@ void WarnIfFarBefore(const RestorePlan& plan, const OpenedBackup& backup, const 
                              FormatPointInTime(wanted), ": the backup has none in between"));
 }
 
+// Returns a sentence that names the last intact restore point before this one; "": there is none.
+// Reads the whole catalog.
+std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {
+  const absl::StatusOr<BackupDamage> damage =
+      FindDamage(backup.catalog, {.known = backup.catalog.head().scrub.damaged});
+  const RestorePointSummary* whole = nullptr;
+  for (const RestorePointSummary& restore_point : backup.history.restore_points)
+    if (damage.ok() && restore_point.entry < spoiled.entry && restore_point.partitions_lacking == 0 &&
+        !damage->restore_points.contains(restore_point.entry))
+      whole = &restore_point;
+  return whole == nullptr
+             ? ""
+             : absl::StrCat(". The last intact restore point is --at '", FormatPointInTime(whole->time), "'");
+}
+
 absl::Status RefuseArchivedCatalog(const OpenedBackup& backup) {
   return WithExitCode(
       Annotate(backup.catalog.CheckNothingIsArchived(), "only --accept-gaps restores without a retrieval"),
@@ -164,25 +179,12 @@ absl::Status RefuseGaps(const RestorePlan& plan, const OpenedBackup& backup) {
     if (restore_point.entry < plan.summary.entry && restore_point.partitions_lacking == 0)
       earlier = absl::StrCat(", or choose the last complete restore point: --at '",
                              FormatPointInTime(restore_point.time), "'");
-  return WithExitCode(absl::OutOfRangeError(absl::StrCat(
-                          "this restore point lacks records; add --accept-gaps to restore the intact records", earlier,
-                          lacks_ranges ? absl::StrCat(". ", kRecheckAdvice) : "")),
-                      ExitCode::kGap);
-}
-
-// Returns a sentence that names the last intact restore point before this one; "": there is none.
-// Reads the whole catalog.
-std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {
-  const absl::StatusOr<BackupDamage> damage =
-      FindDamage(backup.catalog, {.known = backup.catalog.head().scrub.damaged});
-  const RestorePointSummary* whole = nullptr;
-  for (const RestorePointSummary& restore_point : backup.history.restore_points)
-    if (damage.ok() && restore_point.entry < spoiled.entry && restore_point.partitions_lacking == 0 &&
-        !damage->restore_points.contains(restore_point.entry))
-      whole = &restore_point;
-  return whole == nullptr
-             ? ""
-             : absl::StrCat(". The last intact restore point is --at '", FormatPointInTime(whole->time), "'");
+  // Restore points that were complete may need the lost entries too.
+  if (lacks_ranges) earlier = absl::StrCat(". ", kRecheckAdvice, AdviseIntactRestorePoint(backup, plan.summary));
+  return WithExitCode(
+      absl::OutOfRangeError(
+          absl::StrCat("this restore point lacks records; add --accept-gaps to restore the intact records", earlier)),
+      ExitCode::kGap);
 }
 
 // With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other topics.
