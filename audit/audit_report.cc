@@ -76,6 +76,21 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
      "let it finish at the source, or set its start at the copy with kafka-share-groups"},
     {Cause::kAclsMissing, "acls-missing", Verdict::kShort, "the copy lacks ACLs",
      "allow ALTER on its cluster, or see why the mirror has left them out"},
+    {Cause::kSchemaLag, "schema-lag", Verdict::kBehind, "the target's registry lacks a change",
+     "let a mirror or link with --source-registry and --target-registry copy it"},
+    {Cause::kSchemaLevel, "schema-compatibility", Verdict::kShort, "the target's registry has another compatibility",
+     "let the mirror or link copy it, or set it there"},
+    {Cause::kSchemaHidden, "schema-hidden", Verdict::kShort,
+     "the target's registry lacks a schema that the source's does not list",
+     "allow this login to read all subjects, and copy again"},
+    {Cause::kSchemaRefused, "schema-refused", Verdict::kShort, "the target's registry does not take a change",
+     "check its mode, and this login's permissions"},
+    {Cause::kSchemaDiffers, "schema-differs", Verdict::kShort, "the target's registry conflicts with the source's",
+     "copy into an empty registry, since consumers may misread records with this one"},
+    {Cause::kSchemaMoved, "schema-moved", Verdict::kShort, "Redpanda's registry would skip records at other offsets",
+     "delete this copy, and copy the schemas with --source-registry and --target-registry"},
+    {Cause::kRegistryUnknown, "registry-unknown", Verdict::kUnknown, "a schema registry cannot be used",
+     "check its URL, its mode and this login's permissions"},
     {Cause::kSourceUnknown, "source-unknown", Verdict::kUnknown, "the source did not respond, or refused",
      "check its brokers and this client's permissions"},
     {Cause::kCopyUnknown, "copy-unknown", Verdict::kUnknown, "the copy did not respond, or refused",
@@ -104,6 +119,7 @@ std::string NameInText(const AuditItem& item) {
 
 std::string CountInText(ItemKind kind, size_t count) {
   if (kind == ItemKind::kAcls) return "ACLs";
+  if (kind == ItemKind::kSchemas) return absl::StrCat("schemas of ", count, " subjects");
   if (kind == ItemKind::kSettings) return absl::StrCat("settings of ", CountInText(ItemKind::kTopic, count));
   return absl::StrCat(count, " ", NameOf(kind), count == 1 ? "" : "s");
 }
@@ -118,7 +134,7 @@ absl::string_view NameOf(Verdict verdict) {
 }
 
 absl::string_view NameOf(ItemKind kind) {
-  constexpr std::array<absl::string_view, 5> kNames = {"topic", "settings", "partition", "group", "acls"};
+  constexpr std::array<absl::string_view, 6> kNames = {"topic", "settings", "partition", "group", "acls", "schemas"};
   return kNames[static_cast<size_t>(kind)];
 }
 
@@ -143,8 +159,8 @@ std::string AuditLine::Describe() const {
   if (example.name.empty()) return absl::StrCat(example.kind == ItemKind::kGroup ? "groups: " : "", what, detail);
   if (items > 1)
     return absl::StrCat(CountInText(example.kind, items), ": ", what, ", such as ", NameInText(example), detail);
-  return absl::StrCat(NameOf(example.kind), example.kind == ItemKind::kSettings ? " of " : " ", NameInText(example),
-                      ": ", what, detail);
+  const bool is_plural = example.kind == ItemKind::kSettings || example.kind == ItemKind::kSchemas;
+  return absl::StrCat(NameOf(example.kind), is_plural ? " of " : " ", NameInText(example), ": ", what, detail);
 }
 
 absl::string_view AuditLine::Remedy() const { return RowOf(example.cause).remedy; }

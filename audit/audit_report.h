@@ -22,7 +22,7 @@ enum class Verdict : uint8_t {
   kUnknown,  // a side did not respond, or refused
 };
 
-enum class ItemKind : uint8_t { kTopic, kSettings, kPartition, kGroup, kAcls };
+enum class ItemKind : uint8_t { kTopic, kSettings, kPartition, kGroup, kAcls, kSchemas };
 
 // Why an item has its verdict. Each has one verdict, and one row in audit_report.cc.
 enum class Cause : uint8_t {
@@ -56,6 +56,13 @@ enum class Cause : uint8_t {
   kGroupRuns,
   kShareBacklog,
   kAclsMissing,
+  kSchemaLag,
+  kSchemaLevel,
+  kSchemaHidden,
+  kSchemaRefused,
+  kSchemaDiffers,
+  kSchemaMoved,
+  kRegistryUnknown,
   kSourceUnknown,
   kCopyUnknown,
   kNoNote,
@@ -71,7 +78,7 @@ Verdict VerdictOf(Cause cause);
 
 struct AuditItem {
   ItemKind kind = ItemKind::kTopic;
-  std::string name;        // of the topic or group at the source; "": the selection as a whole
+  std::string name;        // of the topic, group or subject at the source; "": the selection as a whole
   int32_t partition = -1;  // of kPartition
   Cause cause = Cause::kNotAsked;
   bool fails = true;    // the promise does not hold because of it

@@ -26,6 +26,7 @@ std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
   for (AuditItem& item : std::exchange(troubles_, {})) before.emplace(item.Label(), std::move(item));
   std::vector<AuditItem> added;
   has_suspects_ = false;
+  bool are_schemas_unknown = false;
   for (const AuditItem& item : report.items()) {
     const std::string label = item.Label();
     const auto old = before.find(label);
@@ -34,6 +35,7 @@ std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
     const bool is_confirmed = (is_unknown ? failed_before : known_before).contains(label);
     judged.insert(label);
     if (is_unknown && item.kind == ItemKind::kTopic) unknown_topics.insert(item.name);
+    are_schemas_unknown |= item.kind == ItemKind::kSchemas && item.name.empty();
     if (old != before.end() && is_unknown && old->second.verdict() == Verdict::kShort) {
       troubles_.push_back(old->second);
     } else if (old != before.end() && item.fails && !is_confirmed && old->second.verdict() == Verdict::kUnknown) {
@@ -46,10 +48,12 @@ std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
       has_suspects_ |= item.fails;
     }
   }
-  // A topic that is unknown has no items for its partitions and settings.
-  for (const auto& [label, item] : before)
-    if (!judged.contains(label) && (unknown_topics.contains(item.name) || unknown_topics.contains("")))
+  // A topic that is unknown has no items for its partitions and settings, nor such a registry for its subjects.
+  for (const auto& [label, item] : before) {
+    const bool is_of_unknown_topic = unknown_topics.contains(item.name) || unknown_topics.contains("");
+    if (!judged.contains(label) && (item.kind == ItemKind::kSchemas ? are_schemas_unknown : is_of_unknown_topic))
       troubles_.push_back(item);
+  }
   last_ = std::move(report);
   return added;
 }

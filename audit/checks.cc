@@ -42,6 +42,7 @@ constexpr std::array kChecksByPromise = std::to_array<CheckRow>({
     {AuditCheck::kCompaction, {Promise::kGoal, Promise::kComplete}},
     // Nothing is missing because of them. They matter once consumers move.
     {AuditCheck::kLeftoverOffsets, {Promise::kGroups, Promise::kComplete}},
+    {AuditCheck::kSchemas, {Promise::kRunning, Promise::kGoal, Promise::kComplete}},
     // No job copies what this is about.
     {AuditCheck::kApplications, {Promise::kComplete}},
     {AuditCheck::kAcls, {Promise::kRunning, Promise::kGoal, Promise::kComplete}},

@@ -21,6 +21,7 @@ enum class AuditCheck : uint8_t {
   kGroupRecords,     // reads records where checkpoints leave the place of a group open
   kCompaction,       // whether the copy was compacted, although the source is not
   kLeftoverOffsets,  // offsets that a group has only at the copy
+  kSchemas,          // both schema registries, after the offsets: a schema is older than its records
   kApplications,     // share groups, and what the user has to do before a move
   kAcls,
 };

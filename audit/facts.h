@@ -136,6 +136,16 @@ struct AclFacts {
   absl::StatusOr<std::set<std::string>> wanted, present;
 };
 
+// Of two findings about one subject, the later one here counts.
+enum class SubjectState : uint8_t { kAgrees, kBehind, kUnknown, kOtherLevel, kHidden, kRefused, kDiffers, kMoved };
+
+// What a comparison of both schema registries has found.
+struct SubjectFacts {
+  std::string name;  // "": the registries as a whole
+  SubjectState state = SubjectState::kUnknown;
+  std::string detail = {};
+};
+
 // Why an audit needs no topic to judge.
 enum class NoTopicsExcuse : uint8_t {
   kNone,
@@ -154,6 +164,7 @@ struct AuditFacts {
   std::vector<ShareGroupFacts> share_groups;
   std::vector<MoveStep> steps;  // the report gets them unchanged
   std::optional<AclFacts> acls;
+  std::vector<SubjectFacts> subjects;
   NoTopicsExcuse no_topics_excuse = NoTopicsExcuse::kNone;
   std::vector<std::string> excused;         // the values of --excuse
   std::optional<int64_t> group_lag_max;     // a group that lags by more offsets, or lacks one, fails every promise

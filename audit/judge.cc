@@ -362,6 +362,20 @@ Judgement JudgeAcls(const AclFacts& acls) {
   return {Cause::kAgrees};
 }
 
+Cause CauseOfSubject(SubjectState state) {
+  switch (state) {
+    case SubjectState::kAgrees: return Cause::kAgrees;
+    case SubjectState::kBehind: return Cause::kSchemaLag;
+    case SubjectState::kUnknown: return Cause::kRegistryUnknown;
+    case SubjectState::kOtherLevel: return Cause::kSchemaLevel;
+    case SubjectState::kHidden: return Cause::kSchemaHidden;
+    case SubjectState::kRefused: return Cause::kSchemaRefused;
+    case SubjectState::kDiffers: return Cause::kSchemaDiffers;
+    case SubjectState::kMoved: return Cause::kSchemaMoved;
+  }
+  return Cause::kNotAsked;
+}
+
 template <class Predicate>
 std::vector<LateStart> FindStarts(const TopicFacts& topic, const Predicate& is_wanted) {
   std::vector<LateStart> starts;
@@ -412,6 +426,8 @@ class AuditJudge {
     for (const ShareGroupFacts& group : facts_.share_groups) Add(ItemKind::kGroup, group.name, JudgeShareGroup(group));
     if (facts_.acls) Add(ItemKind::kAcls, "", JudgeAcls(*facts_.acls));
     if (items_.empty()) Add(ItemKind::kTopic, "", {Cause::kFlag, DescribeNoTopics(facts_.no_topics_excuse)});
+    for (const SubjectFacts& subject : facts_.subjects)
+      Add(ItemKind::kSchemas, subject.name, {CauseOfSubject(subject.state), subject.detail});
 
     if (facts_.promise == Promise::kGroups && facts_.topics_listed.ok())
       std::erase_if(items_, [](const AuditItem& item) { return item.kind != ItemKind::kGroup; });
@@ -531,11 +547,12 @@ bool IsExcused(const AuditItem& item, const std::string& excuse) {
 }
 
 absl::Status CheckExcuse(absl::string_view text) {
-  for (const absl::string_view kind : {"topic:", "settings:", "partition:", "group:"})
+  for (const absl::string_view kind : {"topic:", "settings:", "partition:", "group:", "schemas:"})
     if (absl::StartsWith(text, kind) && text.size() > kind.size()) return absl::OkStatus();
   if (text == "acls") return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "'", text, "' names no item; use topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or acls"));
+      "'", text,
+      "' names no item; use topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME, schemas:SUBJECT or acls"));
 }
 
 }  // namespace slipstream

@@ -6,6 +6,8 @@
 
 namespace slipstream {
 
+inline constexpr char kRegistryModeStep[] = "registry-mode";  // a cause that the last line names too
+
 struct MoveStep {
   std::string cause;  // its name in JSON, such as "acls", which never changes
   std::string text;   // what was found, and what to do about it

@@ -41,6 +41,7 @@ class SubscribedCopy final : public AuditedCopy {
       case AuditCheck::kFirstRecords:  // it has the source's offsets
       case AuditCheck::kGroupPlaces:
       case AuditCheck::kGroupRecords:
+      case AuditCheck::kSchemas:      // these jobs copy none
       case AuditCheck::kAcls:         // no client logs in there
       case AuditCheck::kStoredMarks:  // no promise of these jobs needs the rest
       case AuditCheck::kSourceEpochs:

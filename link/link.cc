@@ -59,6 +59,7 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       topics_(config_, source_, target_, parts.member.image(), parts.linked, leadership_, partitions_, notice_),
       promoted_watch_(tasks_, config_, source_.metadata(), parts.linked, notice_,
                       [this] { return parts_.catalog.cluster_id(); }),
+      schemas_(tasks_, config_, notice_),
       audits_(tasks_, notice_),
       source_failure_(notice_, "the source does not respond, nothing new is copied"),
       target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
@@ -122,6 +123,7 @@ asio::awaitable<absl::Status> Link::FindSource() {
     co_return absl::InvalidArgumentError(
         absl::StrCat("source and target are the same cluster, ", source_.metadata().cluster_id));
   if (is_first_run) SLIP_CO_RETURN_IF_ERROR(topics_.CheckRules());
+  if (is_first_run) SLIP_CO_RETURN_IF_ERROR(co_await schemas_.CopyFirst());
   topics_.RememberCopies();
   // Here, because Subscription::Run would end with this error, and nobody would lead the copies.
   const absl::Status checked = co_await source_.CheckSelection(/*needs_topics=*/false);
@@ -156,6 +158,7 @@ void Link::StartWithSource() {
   tasks_.Spawn(target_.notes().Run());
   tasks_.Spawn(promoted_watch_.Run());
   tasks_.Spawn(tombstones_.Run());
+  tasks_.Spawn(schemas_.Run());
   Become(Phase::kLinked);
   if (copies_groups()) tasks_.Spawn(groups_->Run());
   tasks_.Spawn(audits_.Run([this] { return Audit(); }, config_.intervals.refresh));

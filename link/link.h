@@ -21,6 +21,7 @@
 #include "log/append_turn.h"
 #include "log/task_group.h"
 #include "mirror/groups/group_sync.h"
+#include "mirror/schemas/schema_copy.h"
 #include "mirror/topics/mirror_maker_topics.h"
 
 namespace slipstream {
@@ -75,6 +76,7 @@ class Link final : private Subscription::Events {
   const ClusterMetadata& source_metadata() const { return source_.metadata(); }  // as the source last sent it
   const DescribedSettings* FindSourceSettings(const std::string& copy) const;    // nullptr: not known
   TaskGroup& tasks() { return tasks_; }
+  SchemaCopy& schemas() { return schemas_; }
   SourceEnds& source_ends() { return ends_; }
   PositionFinder& positions() { return positions_; }
   PromotedWatch& promoted_watch() { return promoted_watch_; }
@@ -150,6 +152,7 @@ class Link final : private Subscription::Events {
   SourceEnds ends_;
   TopicRoster topics_;
   PromotedWatch promoted_watch_;
+  SchemaCopy schemas_;
   AuditWatch audits_;
   std::optional<MirrorMakerTopics> mirror_maker_topics_;  // this one and the next two: in Phase::kLinked
   std::optional<GroupSync> groups_;

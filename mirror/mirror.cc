@@ -53,9 +53,10 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
           tasks_, config_, clusters_, partitions_, control_.checkpoints(), preparer_.directions(), groups_,
           [this](const std::string& topic) { return roster_.IsSharedWithOtherGroups(topic); }, notice_),
       repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
+      schemas_(tasks_, config_, notice_),
       audit_(tasks_, config_,
              {clusters_, partitions_, control_.pump(), control_.checkpoints(), groups_, origins_, preparer_.topics(),
-              preparer_.settings()},
+              preparer_.settings(), schemas_},
              notice_, std::bind_front(&Mirror::FixFindings, this)),
       last_audit_(tasks_, config_, {clusters_.subscription(), partitions_, groups_, mirror_maker_topics_, audit_}),
       pause_(tasks_),
@@ -78,6 +79,7 @@ asio::awaitable<absl::Status> Mirror::Begin() {
     const MirroredTopics topics = co_await WithoutReturning(selected);
     SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(topics, origins_.NotedOwners()));
   }
+  if (config_.has_registries()) SLIP_CO_RETURN_IF_ERROR(co_await CopyFirstSchemas());
 
   // A lost connection gets as much time as the search for the cluster. A target that has no ids yet has no limit.
   constexpr auto kLongest = std::chrono::floor<std::chrono::milliseconds>(kRetryWithoutEnd.time);
@@ -90,6 +92,14 @@ asio::awaitable<absl::Status> Mirror::Begin() {
     Retries& retries = absl::IsAborted(given) ? without_ids : in_outage;
     if (const bool goes_on = co_await retries.AwaitNextTry(); !goes_on) co_return given;
   }
+}
+
+asio::awaitable<absl::Status> Mirror::CopyFirstSchemas() {
+  co_await origins_.LookAtTarget();
+  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
+  for (const auto& [from, to] : selected)
+    if (origins_.IsNotedCopy(to)) co_return absl::OkStatus();
+  co_return co_await schemas_.CopyFirst();
 }
 
 asio::awaitable<MirroredTopics> Mirror::WithoutReturning(MirroredTopics topics) {
@@ -127,6 +137,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     control_.Start();
     if (config_.groups.size() > 0) tasks_.Spawn(groups_.Run());
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
+    tasks_.Spawn(schemas_.Run());
     roster_.Start();
     tasks_.Spawn(preparer_.directions().Run());
     if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());

@@ -11,6 +11,7 @@
 #include "mirror/keys/key_repair.h"
 #include "mirror/partition_roster.h"
 #include "mirror/proof/last_audit.h"
+#include "mirror/schemas/schema_copy.h"
 #include "mirror/selection_warnings.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
@@ -87,6 +88,8 @@ class Mirror final : private Subscription::Events {
   // Finds both clusters, and decides the names of the copies.
   asio::awaitable<absl::Status> FindClusters();
   asio::awaitable<absl::Status> Begin();
+  // Does nothing if an earlier run has begun the copy: its records must keep flowing, whatever the registries do.
+  asio::awaitable<absl::Status> CopyFirstSchemas();
   // Reads the notes of both clusters. Returns these topics, except those that are left out as the target's own.
   asio::awaitable<MirroredTopics> WithoutReturning(MirroredTopics topics);
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
@@ -126,6 +129,7 @@ class Mirror final : private Subscription::Events {
   GroupSync groups_;
   PurgeFollower purges_;
   KeyRepair repair_;
+  SchemaCopy schemas_;
   MirrorAudit audit_;
   LastAudit last_audit_;
   TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response

@@ -18,6 +18,7 @@
 #include "mirror/topics/copied_settings.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
+#include "session/http/registry_login.h"
 #include "throttle/replication_quota.h"
 
 namespace slipstream {
@@ -25,6 +26,7 @@ namespace slipstream {
 struct MirroredCluster {
   std::vector<Endpoint> bootstrap;
   ClientConfig client;
+  RegistryLogin registry_login = {};
 };
 
 // What to do when the source has deleted records before they were copied.
@@ -50,6 +52,7 @@ struct CopyNames {
 using FlowSources = std::map<std::pair<std::string, std::string>, std::string>;
 
 inline constexpr char kHeartbeatsTopic[] = "heartbeats";  // of MirrorMaker 2
+inline constexpr char kSchemasTopic[] = "_schemas";       // of a schema registry
 inline constexpr int32_t kProduceBytesMax = 8 << 20;
 
 struct MirrorIntervals {
@@ -76,6 +79,7 @@ struct MirrorLimits {
 
 struct MirrorConfig {
   MirroredCluster source, target;
+  std::string source_registry, target_registry;  // URLs of schema registries: both or none
   TopicPatterns topics, exclude;
   TopicPatterns groups, groups_exclude;  // consumer groups whose offsets are translated
   bool commit_group_offsets = true;      // at the target; false: only MirrorMaker's checkpoints get them
@@ -109,6 +113,7 @@ struct MirrorConfig {
   int64_t bytes_per_second = kUnlimitedRate;  // fetched from the source
   MirrorLimits limits;
 
+  bool has_registries() const { return !source_registry.empty(); }
   bool PassesGaps(const std::string& topic) const {
     return gap_policy == MirrorGapPolicy::kContinue || with_gaps.Matches(topic).value_or(false) ||
            purged.Matches(topic).value_or(false);

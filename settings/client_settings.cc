@@ -52,7 +52,7 @@ absl::Status ApplyClientOptions(const ClientOptions& options, PropertyTable& tab
   PropertyTable of_clients;
   AddFollowClientProperties(of_clients, unused);
   const auto is_of_clients = [&of_clients](const std::string& name) {
-    return of_clients.Has(name) || name == kClientBrokers || name == kMaxRequestSize;
+    return of_clients.Has(name) || name == kClientBrokers || name == kMaxRequestSize || IsRegistryLoginSetting(name);
   };
   const std::vector<std::string> prefixes = PrefixesOfRole(options.role);
   for (const std::string& prefix : prefixes) {
@@ -98,8 +98,11 @@ absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, 
   if (request_bytes != nullptr) AddRequestSizeProperty(table, kMaxRequestSize, *request_bytes);
   if (threads != nullptr) AddThreadsProperty(table, *threads);
   const absl::Status read = ReadClientTable(options, settings, table);
+  const absl::StatusOr<RegistryLogin> registry_login = ParseRegistryLogin(settings.written_security);
   WipeSecurity(settings.written_security);
   if (!read.ok()) return read;
+  SLIP_RETURN_IF_ERROR(table.Locate(registry_login.status()));
+
   std::string notice = table.Warnings();
   for (const char* name : {"topics", "topics.exclude", "gap.policy", "accept.keys", "throttle", "until", "timeout"})
     if (const std::string place = table.PlaceOf(name); !place.empty())
@@ -108,7 +111,8 @@ absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, 
   return ClientSettings{.client = settings.follow.client,
                         .bootstrap_servers = settings.bootstrap_servers,
                         .bootstrap_place = table.PlaceOf(kClientBrokers),
-                        .notice = notice};
+                        .notice = notice,
+                        .registry_login = *registry_login};
 }
 
 absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const ClientOptions& options, bool has_brokers,
@@ -131,6 +135,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const ClientOptions
       list, [&](const SettingInUse& setting) { return setting.origin == "default" && !of_clients.Has(setting.name); });
   for (SettingInUse& setting : list) {
     if (of_clients.Has(setting.name) || (setting.name == kClientBrokers && !has_brokers)) continue;
+    if (IsRegistryLoginSetting(setting.name)) continue;
     setting.ignored = true;
     setting.value.clear();
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "session/client_config.h"
+#include "session/http/registry_login.h"
 #include "settings/properties.h"
 
 namespace slipstream {
@@ -29,6 +30,7 @@ struct ClientSettings {
   ClientConfig client;
   std::string bootstrap_servers, bootstrap_place;  // "": not written
   std::string notice;                              // a line about settings without effect; "": none
+  RegistryLogin registry_login = {};
 };
 
 // Properties win over the file, and that over variables. `request_bytes`: gets max.request.size, for a cluster that is

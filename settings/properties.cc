@@ -13,6 +13,7 @@
 #include "log/io/file_io.h"
 #include "log/nearest.h"
 #include "log/status.h"
+#include "session/security/security_config.h"
 #include "settings/config_providers.h"
 #include "settings/file_kinds.h"
 #include "settings/java_properties.h"
@@ -34,6 +35,7 @@ bool LimitsWhatIsKept(absl::string_view name) {
 }
 
 bool MayHoldSecret(absl::string_view key) {
+  if (IsSecretSetting(key)) return true;
   const std::string lower = absl::AsciiStrToLower(key);
   constexpr std::array<absl::string_view, 6> kWords = {"password",    "secret", "jaas",
                                                        "certificate", "store.", "ssl.key"};

@@ -6,6 +6,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "session/http/registry_login.h"
 #include "session/login/login_settings.h"
 #include "session/security/security_config.h"
 #include "settings/password_login.h"
@@ -42,6 +43,11 @@ void AddSecurityProperties(PropertyTable& table, WrittenSecurity& written) {
     for (const absl::string_view alias : absl::StrSplit(setting.aliases, ' ', absl::SkipEmpty()))
       table.AddAlias(std::string(alias), std::string(setting.name));
   }
+
+  // Few commands use these, but one file is to serve all.
+  table.AddOnDemand([&written](PropertyTable& of_key, const std::string& key) {
+    if (IsRegistryLoginSetting(key)) AddSecurityProperty(of_key, key, "login at the schema registry", written);
+  });
 }
 
 std::string ValueOf(const WrittenSecurity& written, const std::string& name) {

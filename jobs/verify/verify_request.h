@@ -26,6 +26,7 @@ struct VerifiedSide {
   ClientConfig client;                 // for the brokers
   int32_t threads = kThreadsAsNeeded;  // copy.threads in its file
   std::function<absl::StatusOr<OpenedBackup>()> open_backup;
+  RegistryLogin registry_login = {};
 
   bool is_cluster() const { return !brokers.empty(); }
   bool is_backup() const { return open_backup != nullptr; }
@@ -38,8 +39,9 @@ struct VerifyOptions {
   bool complete = false;           // prove that applications can move to B
   bool acls = false;               // the proof includes them
   std::vector<std::string> groups, excused, exclude;
-  std::string at;                      // the restore point of a backup; "": its newest
-  const MirrorConfig* flow = nullptr;  // from the file of the mirror that has made B; nullptr: there is none
+  std::string source_registry, target_registry;  // URLs: both or none; they win over those of `flow`
+  std::string at;                                // the restore point of a backup; "": its newest
+  const MirrorConfig* flow = nullptr;            // from the file of the mirror that has made B; nullptr: there is none
 };
 
 // All references outlive the call that gets this.

@@ -129,6 +129,7 @@ absl::Status CutOver::GiveUp(const absl::Status& why) {
 
 asio::awaitable<absl::Status> CutOver::Prove() {
   SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
+  co_await link_.schemas().CopyLast();  // it may take longer than the proof waits
   const absl::StatusOr<AuditReport> proof = co_await WaitForProof(/*is_paused=*/false);
   SLIP_CO_RETURN_IF_ERROR(proof.status());
   if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());

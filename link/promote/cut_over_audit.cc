@@ -50,7 +50,7 @@ bool ProvesAllRecords(const AuditReport& report) {
   return report.Count(ItemKind::kPartition, Verdict::kProven) > 0 &&
          std::ranges::all_of(report.items(), [](const AuditItem& item) {
            return item.verdict() == Verdict::kProven || item.kind == ItemKind::kSettings ||
-                  item.kind == ItemKind::kGroup;
+                  item.kind == ItemKind::kGroup || item.kind == ItemKind::kSchemas;
          });
 }
 

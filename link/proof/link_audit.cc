@@ -241,6 +241,7 @@ asio::awaitable<void> LinkAudit::Ask(AuditCheck check) {
         co_await SearchCompactedStarts(*source_, *copy_, facts_);
       break;
     case AuditCheck::kLeftoverOffsets: co_await AskLeftoverOffsets(); break;
+    case AuditCheck::kSchemas: co_await AskSchemas(); break;
     case AuditCheck::kApplications: co_await AskAboutApplications(); break;
 
     case AuditCheck::kStoredMarks:   // ExpectedCopyFor has them from memory
@@ -300,6 +301,26 @@ asio::awaitable<void> LinkAudit::AskAboutApplications() {
   const std::vector<MoveStep> steps =
       co_await SurveyMove(tasks_, config, source_->admin().metadata(), others, std::move(move));
   facts_.steps.insert(facts_.steps.begin(), steps.begin(), steps.end());
+}
+
+asio::awaitable<void> LinkAudit::AskSchemas() {
+  SchemaCopy& schemas = link_.schemas();
+  if (!link_.config().has_registries()) {
+    if (order_.asks_source && order_.lists_steps) co_await schemas.AddUnchecked(link_.source_metadata(), facts_);
+    co_return;
+  }
+
+  // promote audits again and again while records are missing, and a pass may take long.
+  const bool proves = order_.stage == Stage::kBeforeCutOver && order_.asks_source &&
+                      (order_.lists_steps || !Judge(facts_, RefusedChecks::kSkip).is_only_behind());
+  if (proves) co_await schemas.Prove(SchemaPassKind::kLast, link_.source_metadata(), facts_);
+  schemas.AddLatest(facts_);
+
+  if (order_.lists_steps && order_.asks_source) schemas.AddSteps(facts_);
+  if (order_.lists_steps && !order_.asks_source)
+    facts_.steps.push_back(SchemasNotChecked(
+        "the newest ones may be missing. Import a placeholder with a far higher id before the target's registry leaves "
+        "mode IMPORT, so that no id is used twice"));
 }
 
 asio::awaitable<void> LinkAudit::AskMissingSettings() {

@@ -55,6 +55,7 @@ class LinkAudit final : private AuditedCopy {
   asio::awaitable<void> AskCopy();
   asio::awaitable<void> AskSource();
   asio::awaitable<void> AskLeftoverOffsets();
+  asio::awaitable<void> AskSchemas();
   asio::awaitable<void> AskAboutApplications();
   asio::awaitable<void> CancelAfter(std::chrono::seconds limit);
   // Each replica deletes by itself, and a follower leads after the cut-over. So a copy starts where the shortest of

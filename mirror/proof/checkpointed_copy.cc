@@ -119,6 +119,7 @@ class CheckpointedCopy final : public AuditedCopy {
         break;
 
       case AuditCheck::kLeftoverOffsets:  // the gate makes these, once it knows which topics are promoted
+      case AuditCheck::kSchemas:
       case AuditCheck::kApplications: break;
     }
   }

@@ -278,6 +278,10 @@ class MirrorAudit::Checks final : public AuditedCopy {
       case AuditCheck::kGroupPlaces: co_await AskGroupPlaces(); break;
       case AuditCheck::kFirstRecords: co_await SearchStarts(io, source_.reader(), copy_.reader(), facts_); break;
       case AuditCheck::kCompaction: co_await SearchCompactedStarts(source_, copy_, facts_); break;
+      case AuditCheck::kSchemas:
+        if (facts_.promise == Promise::kGoal) co_await parts_.schemas.CopyLast();
+        parts_.schemas.AddLatest(facts_);
+        break;
       case AuditCheck::kAcls: co_await AskAcls(); break;
 
       case AuditCheck::kStoredMarks:  // no promise of a mirror needs these

@@ -11,6 +11,7 @@
 #include "mirror/position/checkpoint_keeper.h"
 #include "mirror/proof/group_places.h"
 #include "mirror/records/record_pumps.h"
+#include "mirror/schemas/schema_copy.h"
 #include "mirror/topics/setting_sync.h"
 #include "mirror/topics/topic_origins.h"
 
@@ -32,6 +33,7 @@ class MirrorAudit {
     const TopicOrigins& origins;
     const TopicSync& topics;
     const SettingSync& settings;
+    SchemaCopy& schemas;
   };
   using ReportSink = std::function<void(const AuditReport&)>;
 

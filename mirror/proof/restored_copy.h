@@ -26,6 +26,7 @@ class RestoredCopy final : public AuditedCopy {
       case AuditCheck::kCompaction:
       case AuditCheck::kLeftoverOffsets:  // the gate makes these itself
       case AuditCheck::kApplications:
+      case AuditCheck::kSchemas:
       case AuditCheck::kAcls: break;
     }
   }

@@ -120,6 +120,14 @@ absl::Status CurlHandle::Prepare(const std::string& method, const std::string& u
   return absl::OkStatus();
 }
 
+absl::Status CurlHandle::Present(const Secret& certificate_and_key) {
+  const absl::string_view pem = certificate_and_key.Reveal();
+  curl_blob blob{const_cast<char*>(pem.data()), pem.size(), CURL_BLOB_COPY};
+  if (Set(CURLOPT_SSLCERT_BLOB, &blob) != CURLE_OK || Set(CURLOPT_SSLKEY_BLOB, &blob) != CURLE_OK)
+    return absl::UnimplementedError("a client's certificate needs libcurl 7.71 or newer, with OpenSSL");
+  return absl::OkStatus();
+}
+
 void CurlHandle::WipePlaintext() {
   if (UsesOpenSsl3() && LoadedCurl().set_tls_options != nullptr) Set(CURLOPT_SSL_CTX_FUNCTION, CleansePlaintextOf);
 }
@@ -140,6 +148,12 @@ int CurlHandle::response_status() const {
   long status = 0;
   (LoadedCurl().curl_easy_getinfo)(handle_, CURLINFO_RESPONSE_CODE, &status);
   return static_cast<int>(status);
+}
+
+std::chrono::seconds CurlHandle::retry_after() const {
+  curl_off_t seconds = 0;
+  (LoadedCurl().curl_easy_getinfo)(handle_, CURLINFO_RETRY_AFTER, &seconds);
+  return std::chrono::seconds(std::clamp<curl_off_t>(seconds, 0, 86'400));
 }
 
 }  // namespace slipstream

@@ -5,6 +5,7 @@
 #include <curl/curl.h>
 
 #include <array>
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -30,6 +31,7 @@ class CurlHandle {
   CURLcode Set(CURLoption option, Value value) {
     return set_option_(handle_, option, value);
   }
+  absl::Status Present(const Secret& certificate_and_key);  // PEM
   // Lets TLS overwrite the request's plaintext after use, if libcurl has OpenSSL 3.
   void WipePlaintext();
   CURLcode Perform();
@@ -39,6 +41,7 @@ class CurlHandle {
   // Returns the result of Perform() with the codes of SendWebRequest.
   absl::Status StatusOf(CURLcode code) const;
   int response_status() const;
+  std::chrono::seconds retry_after() const;  // from that header; at most a day
 
  private:
   explicit CurlHandle(CURL* handle);

@@ -15,13 +15,17 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kWebResponseBytesMax = 1 << 20;  // tokens and keys have a few KB
 constexpr size_t kQuotedBytesMax = 300;
 
+struct LimitedBody {
+  std::string& text;
+  size_t bytes_max;
+};
+
 size_t AppendToBody(char* bytes, size_t /*always one*/, size_t count, void* into) {
-  std::string& body = *static_cast<std::string*>(into);
-  if (body.size() + count > kWebResponseBytesMax) return 0;
-  body.append(bytes, count);
+  const LimitedBody& body = *static_cast<LimitedBody*>(into);
+  if (body.text.size() + count > body.bytes_max) return 0;
+  body.text.append(bytes, count);
   return count;
 }
 
@@ -32,9 +36,22 @@ int StopIfAsked(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 }  // namespace
 
 absl::StatusOr<WebResponse> SendWebRequest(const WebRequest& request, const std::atomic<bool>& stop) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<CurlHandle> handle, CurlHandle::Open());
+  return WebSession().Send(request, stop);
+}
+
+WebSession::WebSession() = default;
+WebSession::~WebSession() = default;
+
+absl::StatusOr<WebResponse> WebSession::Send(const WebRequest& request, const std::atomic<bool>& stop) {
+  std::unique_ptr<CurlHandle> handle = std::move(handle_);  // an error closes it
+  if (handle == nullptr) {
+    SLIP_ASSIGN_OR_RETURN(handle, CurlHandle::Open());
+  }
   SLIP_RETURN_IF_ERROR(handle->Prepare(request.method, request.url, request.headers, request.trusted_certificates));
+  if (!request.own_certificate.empty()) SLIP_RETURN_IF_ERROR(handle->Present(request.own_certificate));
+
   WebResponse response;
+  LimitedBody body{response.body, request.response_bytes_max};
   const auto set = [&](CURLoption option, auto value) { return handle->Set(option, value); };
   if (request.method != "GET") set(CURLOPT_POSTFIELDS, request.body.c_str());
   if (request.proxy) {
@@ -47,12 +64,17 @@ absl::StatusOr<WebResponse> SendWebRequest(const WebRequest& request, const std:
   set(CURLOPT_XFERINFOFUNCTION, StopIfAsked);
   set(CURLOPT_XFERINFODATA, &stop);
   set(CURLOPT_WRITEFUNCTION, AppendToBody);
-  set(CURLOPT_WRITEDATA, &response.body);
+  set(CURLOPT_WRITEDATA, &body);
+
   const CURLcode code = handle->Perform();
   if (code == CURLE_WRITE_ERROR)
-    return absl::UnavailableError(absl::StrCat("the response has more than ", kWebResponseBytesMax, " bytes"));
+    return absl::UnavailableError(absl::StrCat("the response has more than ", request.response_bytes_max, " bytes"));
   SLIP_RETURN_IF_ERROR(handle->StatusOf(code));
   response.status = handle->response_status();
+  response.retry_after = handle->retry_after();
+
+  handle->Clear();
+  handle_ = std::move(handle);
   return response;
 }
 

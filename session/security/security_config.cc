@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/http/registry_login.h"
 #include "session/login/login_settings.h"
 #include "session/security/tls_context.h"
 
@@ -123,6 +124,7 @@ bool IsSecretSetting(absl::string_view name) {
   for (;;) {
     const SecuritySetting* const setting = FindSecuritySetting(name);
     if (setting != nullptr && setting->secret) return true;
+    if (name == kRegistryUserInfo || name == kRegistryToken) return true;
     const size_t dot = name.find('.');
     if (dot == absl::string_view::npos) return false;
     name.remove_prefix(dot + 1);

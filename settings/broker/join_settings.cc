@@ -410,6 +410,10 @@ absl::Status Read(const JoinFlags& flags, PropertyTable& table, Written& written
   if (written.listeners.empty()) written.listeners = "PLAINTEXT://:9092";  // Kafka's default
   written.file = flags.config;
   SLIP_RETURN_IF_ERROR(table.CheckBounds());
+
+  const absl::StatusOr<RegistryLogin> registry_login = ParseRegistryLogin(written.security);
+  SLIP_RETURN_IF_ERROR(table.Locate(registry_login.status()));
+  settings.registry_login = *registry_login;
   return table.Locate(Check(written, settings));
 }
 

@@ -11,6 +11,7 @@
 #include "kraft/member_config.h"
 #include "log/compaction/compaction_limits.h"
 #include "log/log_manager.h"
+#include "session/http/registry_login.h"
 #include "session/server.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"
@@ -37,6 +38,7 @@ struct JoinSettings {
   std::vector<ServedListener> listeners;  // the brokers' first; empty: nobody connects to a passive broker
   std::vector<std::string> notices;       // about settings that have no effect here, to print once
   std::optional<size_t> network_threads = std::nullopt;  // as in BrokerConfig
+  RegistryLogin registry_login = {};                     // of a link
 };
 
 std::vector<SettingDescription> DescribeJoinSettings();                          // for docs/reference/settings.md

@@ -1,6 +1,7 @@
 #include "settings/mirror/flow_properties.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
@@ -174,6 +175,21 @@ void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
       .NotForLinks();
 }
 
+void AddRegistryOptions(PropertyTable& table, MirrorConfig& config) {
+  const auto add = [&table](const char* name, const char* flag, const char* help, std::string& field) {
+    const auto parse = [&field](absl::string_view text) {
+      SLIP_ASSIGN_OR_RETURN(field, ParseRegistryUrl(text));
+      return absl::OkStatus();
+    };
+    AddParsedText(table, name, help, parse).Flag(flag).Variable(VariableUse::kNamed);
+  };
+  add("source.registry", "--source-registry",
+      "URL of the source's schema registry: copy all its schemas with their ids, and leave out the topic _schemas",
+      config.source_registry);
+  add("target.registry", "--target-registry", "URL of the target's schema registry, which must be in mode IMPORT",
+      config.target_registry);
+}
+
 void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
   AddParsedText(table, "gap.policy",
                 "what to do if the source deleted records before they were copied; stop: stop copying that "
@@ -282,6 +298,7 @@ void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
   config.uncopied_dir = DefaultUncopiedDir();
   AddSelectionOptions(table, flow);
   AddTargetOptions(table, flow, config);
+  AddRegistryOptions(table, config);
   AddLossOptions(table, flow, config);
   AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
   AddMemoryProperty(table, config.limits).help += "; each flow has its own";
@@ -299,6 +316,31 @@ absl::StatusOr<TopicRenaming> ParseFlowRenames(const std::string& text, const st
   std::vector<std::string> rules = SplitPatterns(text);
   std::erase(rules, "");
   return TopicRenaming::Parse(rules, prefix);
+}
+
+absl::StatusOr<std::string> ParseRegistryUrl(absl::string_view text) {
+  if (text.empty()) return "";
+  // A table adds the value to an error, unless that begins with a quote.
+  if (absl::StrContains(text, '@'))
+    return absl::InvalidArgumentError(absl::StrCat("'USER:PASSWORD@' does not belong into the URL; write it as ",
+                                                   kRegistryUserInfo, " into the file of this side"));
+
+  while (absl::EndsWith(text, "/")) text.remove_suffix(1);
+  const auto is_plain = [](char c) { return absl::ascii_isgraph(c) && !absl::StrContains(",?#", c); };
+  if (!(absl::StartsWith(text, "http://") || absl::StartsWith(text, "https://")) ||
+      !std::ranges::all_of(text, is_plain))
+    return absl::InvalidArgumentError("'https://HOST[:PORT][/PATH]' is expected, or the same with http");
+  return std::string(text);
+}
+
+absl::Status CompleteRegistries(const MirrorConfig& config, WrittenFlow& flow) {
+  if (config.source_registry.empty() != config.target_registry.empty())
+    return absl::InvalidArgumentError(
+        "only one schema registry is named; give both --source-registry and --target-registry, or in a file "
+        "source.registry and target.registry");
+  if (config.has_registries())
+    absl::StrAppend(&flow.topics_exclude, flow.topics_exclude.empty() ? "" : ",", kSchemasTopic);
+  return absl::OkStatus();
 }
 
 PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run) {

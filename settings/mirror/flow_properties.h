@@ -36,6 +36,11 @@ struct WrittenFlow {
 absl::StatusOr<TopicPatterns> ParseFlowPatterns(const std::string& text);
 absl::StatusOr<TopicRenaming> ParseFlowRenames(const std::string& text, const std::string& prefix);
 
+// Returns the URL of a schema registry without a slash at its end. An error does not quote it.
+absl::StatusOr<std::string> ParseRegistryUrl(absl::string_view text);
+// Checks that a flow has both registries or none. With them it leaves out the registry's own topic.
+absl::Status CompleteRegistries(const MirrorConfig& config, WrittenFlow& flow);
+
 // Returns the settings that have a flag, with the defaults of a mirror without a file. REQUIRES: all three outlive the
 // table.
 PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run);

@@ -326,6 +326,10 @@ class FlowReader {
     cluster.client.security.written_in = absl::StrCat("the --config file, with '", name, ".' before it");
     RenewRefusedPassword(cluster.client.security, {.path = file_.path(), .prefixes = {"", name + "."}});
     SLIP_RETURN_IF_ERROR(Annotate(CheckListenerProtocols(servers, cluster.client.security), file_.path()));
+
+    const absl::StatusOr<RegistryLogin> login = ParseRegistryLogin(TakeSecurity(name));
+    if (!login.ok()) return Annotate(login.status(), absl::StrCat(file_.path(), ": cluster ", name));
+    cluster.registry_login = *login;
     return cluster;
   }
 
@@ -342,6 +346,7 @@ class FlowReader {
       take(setting.name);
       for (const absl::string_view alias : absl::StrSplit(setting.aliases, ' ', absl::SkipEmpty())) take(alias);
     }
+    for (const absl::string_view setting : kRegistryLoginSettings) take(setting);
     return found;
   }
 
@@ -363,6 +368,7 @@ class FlowReader {
     SLIP_ASSIGN_OR_RETURN(config.source, ReadCluster(from));
     SLIP_ASSIGN_OR_RETURN(config.target, ReadCluster(to));
     config.source.client.bootstrap_timeout = config.target.client.bootstrap_timeout = written.bootstrap_timeout;
+    SLIP_RETURN_IF_ERROR(Annotate(ReadRegistries(written, config), absl::StrCat(file_.path(), ": ", flow.name)));
     SLIP_RETURN_IF_ERROR(ReadTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadSettingsOfTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadStart(written, config));
@@ -416,6 +422,20 @@ class FlowReader {
       fingerprints[own] = absl::HashOf(value);
       found_.push_back(Show(file_.Find(own, {own, key}, "")));
     }
+  }
+
+  // A flag, or a setting without a flow's name, applies to all flows. A registry would then get another one's login.
+  absl::Status ReadRegistries(WrittenFlow& flow, const MirrorConfig& config) {
+    SLIP_RETURN_IF_ERROR(CompleteRegistries(config, flow));
+    if (config.source_registry == config.target_registry) return absl::OkStatus();
+
+    for (const auto& [url, cluster] :
+         {std::pair(config.source_registry, flow.from), std::pair(config.target_registry, flow.to)})
+      if (const std::string& owner = registry_owners_.try_emplace(url, cluster).first->second; owner != cluster)
+        return absl::InvalidArgumentError(absl::StrCat(url, " is named as the registry of both ", owner, " and ",
+                                                       cluster, "; name registries for one flow, as in ",
+                                                       "FROM->TO.source.registry"));
+    return absl::OkStatus();
   }
 
   // Reads which topics are copied.
@@ -506,9 +526,10 @@ class FlowReader {
 
   MirrorMakerFile file_;
   const MirrorOverrides& overrides_;
-  std::vector<SettingInUse> found_;                // of the flow that was read last
-  std::map<std::string, std::string> overridden_;  // of the same flow: the flag or variable that gave a setting
-  std::set<std::string> with_own_prefix_;          // flows with a topic.prefix
+  std::vector<SettingInUse> found_;                     // of the flow that was read last
+  std::map<std::string, std::string> overridden_;       // of the same flow: the flag or variable that gave a setting
+  std::set<std::string> with_own_prefix_;               // flows with a topic.prefix
+  std::map<std::string, std::string> registry_owners_;  // clusters by URL
 };
 
 }  // namespace

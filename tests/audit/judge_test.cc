@@ -205,6 +205,19 @@ std::vector<JudgedCase> JudgedCases() {
       {kGroupLag, all, [](auto& p) { p.offset.copy = Offset{98}, p.all.group_lag_max = 1; }},
       {kGroupLag, all, [](auto& p) { p.offset.copy = std::nullopt, p.all.group_lag_max = 1; }},
 
+      {kSchemaLag, ends,
+       [](const Parts& p) {
+         p.all.subjects = {{"a-value", SubjectState::kBehind}};
+       }},
+      {kSchemaDiffers, all,
+       [](const Parts& p) {
+         p.all.subjects = {{"a-value", SubjectState::kDiffers}};
+       }},
+      {kRegistryUnknown, all,
+       [](const Parts& p) {
+         p.all.subjects = {{"a-value", SubjectState::kUnknown}};
+       }},
+
       {kAclsMissing, all, [](auto& p) { p.all.acls->present->clear(); }},
       {kCopyUnknown, gate, [](auto& p) { p.all.acls->present = refused; }},
   };

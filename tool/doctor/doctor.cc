@@ -128,9 +128,9 @@ absl::StatusOr<TopicPatterns> ParseGroupsToList(const GivenFlags& given) {
 // Adds the flags of `mirror` that change its plan. Returns those that its file replaces.
 std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
   const std::set<std::string> kept = {
-      "--source",       "--target",  "--source-config",      "--target-config", "--exclude",        "--group",
-      "--topic-prefix", "--rename",  "--replication-factor", "--topic-config",  "--follow-deletes", "--start-at",
-      "--throttle",     "--group-id"};
+      "--source",       "--target",   "--source-config",      "--target-config",  "--exclude",        "--group",
+      "--topic-prefix", "--rename",   "--replication-factor", "--topic-config",   "--follow-deletes", "--start-at",
+      "--throttle",     "--group-id", "--source-registry",    "--target-registry"};
   const size_t own = command.get_options().size();
   AddMirrorFlags(command, flags);
   flags.reader = VariableReader::kDoctor;

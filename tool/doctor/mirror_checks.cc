@@ -26,6 +26,7 @@
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/copy_estimate.h"
 #include "tool/doctor/move_checks.h"
+#include "tool/doctor/schema_checks.h"
 
 namespace slipstream {
 namespace {
@@ -48,11 +49,13 @@ class MirrorCheckup {
       target_.Warn("topics", *kept);
     ChooseCopies(topics);
     CheckTarget();
+    CheckRegistries(config_, of_target_);
     if (topics_.empty()) return;
     ReadSourceSettings();
     PlanTarget();
     PlanOffsets(topics_, config_, of_source_);
     PlanSourceGroups();
+    ReportUncheckedSchemas(config_, source_.metadata(), topics_, of_source_);
     const FirstCopy copy = MeasureFirstCopy(topics_, config_.start_at);
     source_.Report(DescribeCopySize(copy));
     target_.Report(DescribeCopyTime(copy, source_.ExpectRate(copy.partitions_left),

@@ -25,6 +25,7 @@
 #include "tool/broker/join.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/copy_plan.h"
+#include "tool/doctor/schema_checks.h"
 #include "tool/mirror/link_control.h"
 #include "tool/output/print.h"
 #include "tool/status/diagnosis.h"
@@ -171,6 +172,10 @@ absl::Status PrintLinkPlan(const LinkConfig& config, const JoinSettings& setting
   std::vector<std::string> topics;
   SLIP_RETURN_IF_ERROR(
       PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target", json, &topics));
+  CheckRegistries(config, [](const Finding& finding) {
+    if (finding.health != Health::kOk) PrintTrouble(Printable(absl::StrCat("schemas: ", finding.text)));
+  });
+
   asio::io_context io;
   LostLink target(io, settings.member, [](const std::string&) {});
   if (const absl::Status asked = RunMain(io, WarnOfRefusedCopies(io, target, config, settings, topics)); !asked.ok())
@@ -244,6 +249,7 @@ absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConf
   SLIP_ASSIGN_OR_RETURN(JoinSettings settings, ReadTargetConfig(flags.target_config));
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
   config.failback = flags.failback;
+  config.target.registry_login = settings.registry_login;
   if (run.dry_run) return PrintLinkPlan(config, settings, run.format == "json");
   config.target.client = settings.member.replicas.client;
   config.target.bootstrap = settings.member.controllers;

@@ -21,7 +21,7 @@ void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
       ->check(NotEmpty());
   AddListFlag(command, "--excuse", flags.excused,
               "promote although the audit does not prove this item: topic:NAME, settings:TOPIC, "
-              "partition:TOPIC-NUMBER or group:NAME; may be repeated");
+              "partition:TOPIC-NUMBER, group:NAME or schemas:SUBJECT; may be repeated");
   command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
 }
 

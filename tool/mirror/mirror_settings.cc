@@ -83,6 +83,7 @@ absl::StatusOr<MirrorFlows> ReadOptionsWithoutFile(const MirrorFlags& flags) {
   }));
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, result.run));
   if (!runs && flow.topics.empty()) flow.topics = ".*";
+  SLIP_RETURN_IF_ERROR(CompleteRegistries(config, flow));
   SLIP_RETURN_IF_ERROR(ParseWrittenFlow(table, flow, config));
   if (std::string warnings = table.Warnings(); !warnings.empty()) result.notices.push_back(std::move(warnings));
   result.settings = table.SettingsInUse();
@@ -161,6 +162,7 @@ absl::Status ReadCluster(const std::string& brokers, const ClientOptions& option
   SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(options, request_bytes));
   if (!read.notice.empty()) PrintTrouble(read.notice);
   cluster.client = read.client;
+  cluster.registry_login = read.registry_login;
   cluster.client.client_rack.clear();  // leaders would name a replica to read from, and send nothing
   if (!brokers.empty()) return absl::OkStatus();
   if (read.bootstrap_servers.empty()) return MissingMirrorFlag(flag);

@@ -69,6 +69,7 @@ class AuditedRows {
   // Returns true if a partition or group of the item has a trouble afterwards.
   bool Add(const AuditItem& item) {
     if (item.kind == ItemKind::kGroup) return AddToGroup(item);
+    if (item.kind == ItemKind::kSchemas) return false;  // a subject may have the name of a topic
     const auto topic = topics_.find(item.name);
     if (topic == topics_.end()) return false;
     if (item.kind == ItemKind::kPartition) {

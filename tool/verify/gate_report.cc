@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <vector>
@@ -41,6 +42,7 @@ std::string ListProven(const AuditReport& report) {
   if (repeated > 0)
     absl::StrAppend(&parts.back(), " (up to ", Counted(repeated, "record is", "records are"), " read again)");
   if (report.Count(ItemKind::kAcls, Verdict::kProven) > 0) parts.emplace_back("the copied ACLs of topics");
+  add(ItemKind::kSchemas, "the schemas of ", "subject");
   return parts.empty() ? "nothing" : absl::StrJoin(parts, ", ");
 }
 
@@ -137,10 +139,14 @@ absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compare
   const absl::string_view hint = with_records ? "" : "; only --records compares the records";
   const std::string text = is_complete ? absl::StrCat("complete: all is proven or excused", hint)
                                        : absl::StrCat("not complete: ", absl::StrJoin(reasons, ", "));
+  std::string to_do = steps == 0 ? "" : absl::StrCat("; ", steps, " to do before the move");
+  if (std::ranges::any_of(report.steps(), [](const MoveStep& step) { return step.cause == kRegistryModeStep; }))
+    absl::StrAppend(&to_do, "; the target's registry is still in IMPORT");
+
   if (json)
     PrintJsonLine(line);
   else
-    PrintTo(stdout, "{}{}\n", Printable(text), steps == 0 ? "" : absl::StrCat("; ", steps, " to do before the move"));
+    PrintTo(stdout, "{}{}\n", Printable(text), to_do);
   std::fflush(stdout);
   if (is_complete) return absl::OkStatus();
   const absl::Status error = WithExitCode(absl::FailedPreconditionError(text), ExitCode::kDivergence);

@@ -37,7 +37,8 @@ VerifiedSide SideOfFlow(const MirroredCluster& cluster, int32_t threads) {
   return {.text = absl::StrCat("kafka://", cluster.bootstrap.front().ToString()),
           .brokers = cluster.bootstrap,
           .client = cluster.client,
-          .threads = threads};
+          .threads = threads,
+          .registry_login = cluster.registry_login};
 }
 
 absl::Status ApplyFlagsToFlow(const VerifyFlags& flags, VerifiedFlow& verified) {
@@ -70,7 +71,8 @@ absl::StatusOr<std::list<VerifiedFlow>> ReadVerifiedFlows(const VerifyFlags& fla
   SLIP_RETURN_IF_ERROR(RefuseFlagsBesideFlows(flags));
   const std::string& path = flags.configs.front();
   SLIP_ASSIGN_OR_RETURN(std::vector<MirrorFlow> flows, ReadChosenFlows(path, flags.source, flags.target));
-  if (!flags.options.complete) SLIP_RETURN_IF_ERROR(RefuseSeveralFlows(flows, path));
+  if (!flags.options.complete || !flags.options.source_registry.empty())
+    SLIP_RETURN_IF_ERROR(RefuseSeveralFlows(flows, path));
 
   std::list<VerifiedFlow> verified;
   for (MirrorFlow& flow : flows) {

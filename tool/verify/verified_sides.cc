@@ -72,7 +72,7 @@ absl::StatusOr<std::string> ReadBrokersOfSide(const WrittenSide& written, bool h
   return std::string(pattern);
 }
 
-absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupFlags store, int32_t& threads) {
+absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupFlags store, VerifiedSide& side) {
   if (ReadAsBackupFile(login.config, store)) {
     store.config = login.config;
     store.login = login;
@@ -80,8 +80,9 @@ absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupF
     SLIP_RETURN_IF_ERROR(ReadSettings(store, settings));
     return settings.backup.client;
   }
-  SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(login, nullptr, &threads));
+  SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(login, nullptr, &side.threads));
   if (!read.notice.empty()) PrintTrouble(read.notice);
+  side.registry_login = read.registry_login;
   return read.client;
 }
 
@@ -138,7 +139,7 @@ absl::StatusOr<std::array<VerifiedSide, 2>> ReadVerifiedSides(const VerifyFlags&
                              : roles.empty() ? ClusterRole::kOnlyTarget
                                              : ClusterRole::kTarget;
     roles.push_back(role);
-    SLIP_ASSIGN_OR_RETURN(sides[i].client, ReadLoginOfSide({role, config, flags.properties}, store, sides[i].threads));
+    SLIP_ASSIGN_OR_RETURN(sides[i].client, ReadLoginOfSide({role, config, flags.properties}, store, sides[i]));
   }
   SLIP_RETURN_IF_ERROR(RefuseOtherProperties(flags.properties, roles));
   return sides;

@@ -10,6 +10,7 @@
 #include "jobs/verify/compare_sides.h"
 #include "jobs/verify/gate/gate_facts.h"
 #include "log/status.h"
+#include "settings/mirror/flow_properties.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/flag_checks.h"
@@ -126,6 +127,25 @@ absl::Status VerifyMirrorFile(const VerifyFlags& flags) {
   return flows.size() == 1 ? RunVerifyRequest(flows.front().Request(), json) : RunGatesOfFlows(flows, json);
 }
 
+void AddVerifiedRegistries(CLI::App& command, CLI::Option* complete, VerifyOptions& options) {
+  const auto add = [&](const char* flag, std::string& field, const char* help) {
+    const auto parse = [](std::string& text) {
+      const absl::StatusOr<std::string> url = ParseRegistryUrl(text);
+      if (url.ok()) text = *url;
+      return std::string(url.status().message());
+    };
+    return AddTextFlag(command, flag, field, help)
+        ->transform(CLI::Validator(parse, ""))
+        ->check(NotEmpty())
+        ->needs(complete);
+  };
+  CLI::Option* const source = add("--source-registry", options.source_registry,
+                                  "URL of A's schema registry: also prove that each id means the same schema in B's");
+  CLI::Option* const target = add("--target-registry", options.target_registry, "URL of B's schema registry");
+  source->needs(target);
+  target->needs(source);
+}
+
 // Scripts also write "--config ONE OTHER". The word after the flag's value is then a file, and the other two are sides.
 void TakeSecondConfig(const CLI::App& command, const CLI::Option& config, VerifyFlags& flags) {
   if (flags.configs.size() > 2) throw CLI::ValidationError("--config", "give it once, or once for each side");
@@ -184,9 +204,10 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
       ->check(NotEmpty());
   command.add_flag("--acls", flags.options.acls, "also prove that B has the ACLs that a mirror or a restore copies")
       ->needs(complete);
+  AddVerifiedRegistries(command, complete, flags.options);
   AddListFlag(command, "--excuse", flags.options.excused,
-              "accept what is wrong with this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or "
-              "acls; NAME may be *; may be repeated")
+              "accept what is wrong with this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME, "
+              "schemas:SUBJECT or acls; NAME may be *; may be repeated")
       ->check([](const std::string& item) { return std::string(CheckExcuse(item).message()); });
   AddTextFlag(command, "--topic-prefix", flags.topic_prefix, "prefix that topic names have in B but not in A");
   AddRenameFlag(command, flags.renames);
@@ -196,7 +217,10 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
                   "clusters, as for follow; if given twice, the second is for B")
           ->check(NotEmpty());
   AddPathFlag(command, "THIRD", flags.third, "")->group("");
-  command.parse_complete_callback([&command, config, &flags] { TakeSecondConfig(command, *config, flags); });
+  command.parse_complete_callback([&command, config, &flags] {
+    TakeSecondConfig(command, *config, flags);
+    if (!flags.options.source_registry.empty()) flags.options.exclude.emplace_back(kSchemasTopic);
+  });
   AddTextFlag(command, "--source-config", flags.source_config, "as --config, only for A");
   AddTextFlag(command, "--target-config", flags.target_config, "as --config, only for B");
   AddListFlag(command, "--property", flags.properties,

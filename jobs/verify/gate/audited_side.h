@@ -41,6 +41,7 @@ class AuditedSide {
   virtual std::string cluster_id() const = 0;  // of the cluster that the records are from or in; "": unknown
   virtual std::set<std::string> ListTopics() const = 0;
   virtual AuditedCluster* cluster() { return nullptr; }
+  virtual const ClusterMetadata* metadata() const { return nullptr; }  // of a cluster, with all topics as of Open
   virtual const BackupSource* backup() const { return nullptr; }
 
   // Returns an error if the side has lost stored records of one of its partitions. AskTopics reports that too.

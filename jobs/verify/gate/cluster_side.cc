@@ -36,6 +36,7 @@ class ClusterSide final : public AuditedSide {
     return names;
   }
   AuditedCluster* cluster() override { return cluster_ ? &*cluster_ : nullptr; }
+  const ClusterMetadata* metadata() const override { return &client_.metadata(); }
 
   asio::awaitable<AuditedCluster::Topics> AskTopics(std::set<std::string> names) override {
     return cluster()->AskTopics(std::move(names));

@@ -24,6 +24,7 @@
 #include "mirror/move/share_groups.h"
 #include "mirror/proof/checkpointed_copy.h"
 #include "mirror/proof/leftover_offsets.h"
+#include "mirror/schemas/schema_copy.h"
 #include "mirror/topics/acl_sync.h"
 #include "session/admin/topic_facts.h"
 
@@ -181,8 +182,13 @@ class GateGatherer final : public AuditedCopy {
     SLIP_ASSIGN_OR_RETURN(config_.groups, BlameFlag("--group", TopicPatterns::Parse(groups)));
     SLIP_ASSIGN_OR_RETURN(config_.topics, TopicPatterns::Parse({filter_.NarrowestPattern()}));
     SLIP_ASSIGN_OR_RETURN(config_.exclude, TopicPatterns::Parse(options_.exclude));
-    config_.source = {request_.a.brokers, request_.a.client};
-    config_.target = {request_.b.brokers, request_.b.client};
+    config_.source = {request_.a.brokers, request_.a.client, request_.a.registry_login};
+    config_.target = {request_.b.brokers, request_.b.client, request_.b.registry_login};
+    if (!options_.source_registry.empty()) {
+      if (!are_clusters) return absl::InvalidArgumentError("--source-registry needs two clusters as A and B");
+      config_.source_registry = options_.source_registry;
+      config_.target_registry = options_.target_registry;
+    }
     config_.names = request_.names;
     config_.copy_acls = options_.acls;
     return absl::OkStatus();
@@ -323,8 +329,8 @@ class GateGatherer final : public AuditedCopy {
 
   asio::awaitable<void> Ask(AuditCheck check) override {
     // GatherCheckpointedCopy and AskRestoredCluster have made the other checks.
-    const bool is_left_to_gate =
-        check == AuditCheck::kLeftoverOffsets || check == AuditCheck::kApplications || check == AuditCheck::kAcls;
+    const bool is_left_to_gate = check == AuditCheck::kLeftoverOffsets || check == AuditCheck::kSchemas ||
+                                 check == AuditCheck::kApplications || check == AuditCheck::kAcls;
     if (!stored_proof_ && !is_left_to_gate) co_return;
 
     switch (check) {
@@ -344,6 +350,7 @@ class GateGatherer final : public AuditedCopy {
         break;
       case AuditCheck::kGroupPlaces: PlaceAtSameOffsets(); break;
       case AuditCheck::kLeftoverOffsets: co_await AddLeftoverOffsets(); break;
+      case AuditCheck::kSchemas: co_await AskSchemas(); break;
       case AuditCheck::kApplications: co_await AskAboutApplications(); break;
       case AuditCheck::kAcls:
         if (options_.acls && a_->backup() != nullptr)
@@ -370,6 +377,19 @@ class GateGatherer final : public AuditedCopy {
     const std::vector<MoveStep> steps =
         co_await SurveyMove(tasks_, config_, source.admin().metadata(), copy.admin().metadata(), std::move(move));
     facts().steps.insert(facts().steps.begin(), steps.begin(), steps.end());
+  }
+
+  asio::awaitable<void> AskSchemas() {
+    if (a_->cluster() == nullptr || b_->cluster() == nullptr) co_return;
+    SchemaCopy schemas(tasks_, config_);
+    if (config_.has_registries()) {
+      co_await schemas.Prove(SchemaPassKind::kProof, *a_->metadata(), facts());
+      schemas.AddLatest(facts());
+      schemas.AddSteps(facts());
+    } else {
+      co_await schemas.AddUnchecked(*a_->metadata(), facts());
+      co_await SearchMovedSchemaRecords(*a_->cluster(), *b_->cluster(), facts());
+    }
   }
 
   void PlaceAtSameOffsets() {
@@ -440,8 +460,7 @@ class GateGatherer final : public AuditedCopy {
       topic.was_copied = was_copied;
       topic.source = source.ok() ? absl::UnavailableError("its list of topics lacks this one") : source.status();
     }
-    for (const std::string& name : excluded_)
-      AddTopic(name).excuse = IsExcludedByFile(name) ? "topics.exclude" : "--exclude";
+    for (const std::string& name : excluded_) AddTopic(name).excuse = NameExclusionOf(name);
   }
 
   // The job had the same patterns, so it has not copied what "pay*" or the typo in "a|typo" was meant to select.
@@ -476,8 +495,10 @@ class GateGatherer final : public AuditedCopy {
     }
   }
 
-  bool IsExcludedByFile(const std::string& topic) const {
-    return options_.flow != nullptr && options_.flow->exclude.Matches(topic).value_or(false);
+  const char* NameExclusionOf(const std::string& topic) const {
+    if (topic == kSchemasTopic && config_.has_registries()) return "--source-registry";
+    const bool is_of_file = options_.flow != nullptr && options_.flow->exclude.Matches(topic).value_or(false);
+    return is_of_file ? "topics.exclude" : "--exclude";
   }
 
   TopicFacts& AddTopic(const std::string& name) {
