@@ -143,7 +143,7 @@ class WholeMoveTest(ProgramTestCase):
         self.do(TRY_PROMOTE)
         self.do(PROMOTE)
         self.assertEqual(link.wait(), EXIT_DONE, str(link))
-        self.settle_report_and_start(VERIFY_LINK, {"acls", "schemas"})
+        self.settle_report_and_start(VERIFY_LINK, {"acls", "registry-mode"})
 
     def test_with_a_mirror(self):
         self.set_up_application("invoicing")
@@ -157,4 +157,4 @@ class WholeMoveTest(ProgramTestCase):
 
         self.assertEqual(mirror.terminate(), EXIT_DONE, str(mirror))
         self.do(MIRROR_THE_REST)
-        self.settle_report_and_start(VERIFY_MIRROR, {"acls", "replicas", "settings", "schemas"})
+        self.settle_report_and_start(VERIFY_MIRROR, {"acls", "replicas", "settings", "registry-mode"})

@@ -138,7 +138,6 @@ class GateGatherer final : public AuditedCopy {
     else if (!AskRestored())
       co_await ExpectSameOffsets();
     co_await RunChecks(*this, promise());
-    if (takes_groups_of_file()) ExcuseGroupsLeftOut(*options_.flow, facts());
     co_await AddUnlistedTopics();
 
     facts().promise = promise();
@@ -349,7 +348,10 @@ class GateGatherer final : public AuditedCopy {
         if (a_->cluster() != nullptr) co_await a_->cluster()->AskEpochEnds(facts());
         break;
       case AuditCheck::kGroupPlaces: PlaceAtSameOffsets(); break;
-      case AuditCheck::kLeftoverOffsets: co_await AddLeftoverOffsets(); break;
+      case AuditCheck::kLeftoverOffsets:
+        co_await AddLeftoverOffsets();  // the last check that adds consumer groups
+        if (takes_groups_of_file()) ExcuseGroupsLeftOut(*options_.flow, facts());
+        break;
       case AuditCheck::kSchemas: co_await AskSchemas(); break;
       case AuditCheck::kApplications: co_await AskAboutApplications(); break;
       case AuditCheck::kAcls:
