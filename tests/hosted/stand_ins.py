@@ -7,6 +7,7 @@ import json
 import threading
 import time
 from collections.abc import Callable, Iterator
+from typing import Any
 
 from tests.hosted.services import NO_CODEC, WARPSTREAM, Service
 from tests.support.api_keys import (
@@ -61,13 +62,13 @@ def without_producer(batch: bytes) -> bytes:
 class StandIn:
     """Gives a cluster of two_leaders.py the traits of a service, except its broker settings and its own topics."""
 
-    def __init__(self, cluster, service: Service, throttled_writes: range = range(0)) -> None:
+    def __init__(self, cluster: Any, service: Service, throttled_writes: range = range(0)) -> None:
         self.closed = self.throttled = 0  # Produce requests
         self.codecs: set[int] = set()  # of the batches that it has taken
         self.changed: list[str] = []  # the names of the settings that clients have sent for existing topics
         self._cluster, self._service, self._throttled_writes, self._numbers = cluster, service, throttled_writes, itertools.count()
 
-        rules = {PRODUCE: self._write, DESCRIBE_CONFIGS: self._describe} | dict.fromkeys(WRITES_SETTINGS, self._configure)
+        rules: Rules = {PRODUCE: self._write, DESCRIBE_CONFIGS: self._describe, **dict.fromkeys(WRITES_SETTINGS, self._configure)}
         if service.fetch_bytes_max or not service.shows_producers:
             rules[FETCH] = self._fetch
         if not service.lists_idle_groups:

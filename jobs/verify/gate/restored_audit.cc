@@ -1,5 +1,6 @@
 #include "jobs/verify/gate/restored_audit.h"
 
+#include <algorithm>
 #include <set>
 
 #include "audit/audited_cluster.h"
