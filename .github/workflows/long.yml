@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [asan, tsan, frozen, mutants, sabotage, endurance, chaos, dns, jobs, fuzz, soak, chart, release, demo]
+        part: [asan, tsan, frozen, mutants, sabotage, endurance, chaos, dns, jobs, schemas, fuzz, soak, chart, release, demo]
     container:
       image: debian:12
       # --privileged: for io_uring, which Docker blocks by default, the loop device of the soak run, and the mounts of chart and release.
@@ -28,7 +28,7 @@ jobs:
       - name: Install git, and zstd for the cache
         run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
-      - if: matrix.part == 'dns' || matrix.part == 'soak'
+      - if: matrix.part == 'dns' || matrix.part == 'schemas' || matrix.part == 'soak'
         uses: actions/setup-go@v5  # the newest franz-go needs a newer Go than Debian 12 has
         with:
           go-version: "1.26"

@@ -12,12 +12,13 @@ NO_SETTINGS = {"--help", "--help-all", "--config", "--property", "--accept-gaps"
 COST_DATA = {"--on-gap", "--accept-keys", "--repair-keys", "--follow-deletes", "--start-at", "--topic-config", "--keep", "--only-writer",
              "--confirm-direction", "--dry-run"}
 NEW_VARIABLES = {"--until", "--timeout", "--format", "--log-format", "--quiet", "--topic-prefix", "--rename", "--acls",
-                 "--replication-factor", "--group-id", "--uncopied-dir"}
+                 "--replication-factor", "--group-id", "--uncopied-dir", "--source-registry", "--target-registry"}
 SWITCH, WORDS = ("false", "true"), ("one", "two")
 # Two values as `config` shows them; the second is no default. Other flags take WORDS.
 VALUES = {"--threads": ("2", "3"), "--memory": ("128MiB", "256MiB"),
           "--bootstrap-server": ("127.0.0.1:1", "127.0.0.1:2"), "--until": ("caught-up",) * 2, "--timeout": ("1h", "2h"),
           "--format": ("human", "json"), "--log-format": ("journald", "text"), "--throttle": ("1MB/s", "2MB/s"), "--interval": ("2s", "3s"),
+          "--source-registry": ("http://127.0.0.1:1", "http://127.0.0.1:2"), "--target-registry": ("http://127.0.0.1:3", "http://127.0.0.1:4"),
           "--keep": ("1d", "2d"), "--scrub": ("1d", "2d"),
           "--spool": ("16MiB", "32MiB"), "--rename": ("a=b", "a=c"), "--replication-factor": ("2", "3"),
           "--topic-config": ("segment.ms=1", "segment.ms=2"), "--start-at": ("beginning", "end"), "--on-gap": ("stop", "continue"),

@@ -20,6 +20,7 @@ LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "127.0.0.1
 FLAGS = LEAST | {"mirror": {"defaults": "slipstream"}, "topics": ["orders"], "groups": [".*"]}
 FOLLOW = LEAST | {"command": "follow", "topics": ["orders"]}
 BACKUP = LEAST | {"command": "backup", "store": {"location": "s3://bucket/east"}, "backup": {"check": {"schedule": "@daily"}}}
+REGISTRIES = {"source.registry": "http://127.0.0.1:4", "target.registry": "http://127.0.0.1:5"}
 # For each setting with a flag, a value that is not its default. The others take "a".
 SAMPLES = {"topics.rename": "a=b,c(.*)=d$1", "sync.topic.acls.enabled": True, "replication.factor": 2, "topic.configs": "retention.ms=1,segment.ms=2",
            "gap.policy": "continue", "start.at": "end", "uncopied.dir": "/tmp", "throttle": "50MB/s", "copy.memory": "16MiB", "copy.threads": 2,
@@ -129,9 +130,9 @@ class ValuesTest(ProgramTestCase):
         without_flag = ["client.id", "source.security.protocol", "misspelt", "topic.filter.class", "source->target.topics.exclude", "groups.exclude",
                         "emit.checkpoints.enabled", "consumer.auto.offset.reset", "replication.policy.class"]
         for name, flag in (flags | dict.fromkeys(without_flag)).items():
-            value = SAMPLES.get(name, "a")
+            value = (SAMPLES | REGISTRIES).get(name, "a")
             values = FLAGS | {"excludeTopics": ["x"], "groups": ["x"], "volume": {"existingClaim": "c"},
-                              "settings": {name: value} | ({"until": "caught-up"} if name == "timeout" else {})}
+                              "settings": {name: value} | ({"until": "caught-up"} if name == "timeout" else REGISTRIES if name in REGISTRIES else {})}
             with self.subTest(name):
                 if flag:
                     self.assertEqual(self.mirror_settings(values)[flag], value if isinstance(value, str) else json.dumps(value))

@@ -14,6 +14,8 @@ sync.topic.acls.enabled: acls
 replication.factor: replication-factor
 topic.configs: topic-config
 mirror.group.id: group-id
+source.registry: source-registry
+target.registry: target-registry
 gap.policy: on-gap
 follow.deletes: follow-deletes
 accept.keys: accept-keys

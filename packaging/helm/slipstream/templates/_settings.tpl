@@ -6,7 +6,7 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{/* Writes a map as KEY=VALUE lines. Helm reads every number as a float, and would print 1e+06. */}}
 {{- define "slipstream.lines" -}}
 {{- range $key, $value := . }}
-{{- $isSecret := and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem|endpoint\\.proxy)$" $key) (not (hasPrefix "${" (toString $value))) }}
+{{- $isSecret := and (regexMatch "(password|secret|auth\\.user\\.info|auth\\.token|jaas\\.config|keystore\\.key|key\\.pem|endpoint\\.proxy)$" $key) (not (hasPrefix "${" (toString $value))) }}
 {{- if and (hasSuffix "jaas.config" $key) (contains "LoginModule" (toString $value)) }}
   {{- $public := "\\b(username|clientId|scope|principal|keyTab|useKeyTab|storeKey|serviceName|extension_(logicalCluster|identityPoolId)" }}
   {{- $public = print $public "|aws(ProfileName|RoleArn|RoleSessionName|StsRegion|DebugCreds))" }}
