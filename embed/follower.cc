@@ -10,7 +10,7 @@
 #include "embed/conversions.h"
 #include "embed/engine.h"
 #include "log/status.h"
-#include "settings/log_level.h"
+#include "settings/follow_settings.h"
 
 namespace slipstream {
 namespace {
