@@ -1,4 +1,4 @@
-"""The requests of an audit do not grow with the topics, partitions and groups, and none of them reads records."""
+"""The requests of an audit do not grow with the topics, partitions and groups, and only one sample for schema ids reads records."""
 
 import collections
 import contextlib
@@ -29,5 +29,5 @@ class AuditRequestsTest(ProgramTestCase):
             counts.append(collections.Counter((side, request.api) for side, proxy in (("source", source_proxy), ("target", target_proxy))
                                               for request in proxy.requests if request.client == f"gate{partitions}"))
         self.assertEqual({side for side, _ in counts[0]}, {"source", "target"})
-        self.assertNotIn(FETCH, {api for _, api in counts[1]})
+        self.assertEqual((counts[1]["source", FETCH], counts[1]["target", FETCH]), (1, 0))
         self.assertEqual(counts[1], counts[0])
