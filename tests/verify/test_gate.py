@@ -59,7 +59,7 @@ class ClustersGateTest(GateTestCase):
                          "complete: all is proven or excused; only --records compares the records; 1 to do before the move\n")
         self.target.commit("billing", "orders", 0, 9)
         self.assertRegex(self.check(EXIT_DIVERGENCE, *words).stdout,
-                         r"\nshort +group billing: .*\n +fix +.*--excuse 'group:billing'\nto do .*\n.*\nnot complete: 1 item is short; 1 to do .*\n\Z")
+                         r"\nshort +group billing: .*\n +fix +.*--excuse 'group:billing'\nto do .*\n.*\nnot complete: 1 item is short; 1 to do.*\n\Z")
 
     def test_equal_ends_prove_nothing_but_equal_records_do(self):
         self.target.create("quiet")
