@@ -76,7 +76,7 @@ class FirstMistakesTest(ProgramTestCase):
         config = self.file(f"ssl.keystore.location={files}/server.p12", "ssl.keystore.password=canary-key-password")
         broker = self.lead("led", "--config", config, listen="SSL://127.0.0.1:0")
         self.assert_all_say("in a FLAG file", broker.address)
-        self.assert_all_say("ssl.ca.location", broker.address, ["security.protocol=SSL"])
+        self.assert_all_say("ssl.truststore.location", broker.address, ["security.protocol=SSL"])
 
     def test_a_port_with_a_login(self):
         config = self.file("sasl.enabled.mechanisms=PLAIN",

@@ -30,7 +30,7 @@ class LogLevelTest(ProgramTestCase):
                 ({"leader", "decision"}, "mirror", "-b", self.source, "--target", target, *once),
                 ({"leader"}, "backup", "-b", self.source, "--to", backup, *once),
                 (set(), "restore", backup, "--target", target, "--topic-prefix", "again."),
-                (set(), "verify", "--source", self.source, "--target", target)):
+                (set(), "verify", "--records", "--source", self.source, "--target", target)):
             with self.subTest(command[0]):
                 run = self.check(EXIT_DONE, *command, "--topic", "orders", "--log-level", "debug",
                                  prefix=("bash", "-c", 'exec "$@" <<< canary', "-"))

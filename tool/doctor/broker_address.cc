@@ -110,8 +110,9 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
   const std::shared_ptr<Connection> connection = Connection::Create(io.get_executor(), endpoint, anonymous);
   const absl::Status opened = co_await connection->Open();
   if (!opened.ok()) {
-    absl::string_view advice;
-    if (connection->closed_unserved()) advice = ": is security.protocol right for this port?";
+    std::string advice;
+    if (connection->closed_unserved())
+      advice = ": is security.protocol right for this port? Set it in " + security.written_in;
     if (absl::IsDeadlineExceeded(opened)) advice = ": the port is open, but the broker hangs: look at its log";
     findings.push_back(FailedStep(security.uses_tls() ? "TLS" : "versions", opened, advice));
     co_return;
