@@ -5,7 +5,7 @@ import json
 import os
 
 from tests.schemas.two_registries import ORDER, STOCK, TwoRegistriesTestCase, reference
-from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, make_certificates
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, make_certificates
 from tests.support.registries import avro
 
 VERSIONS = int(os.environ.get("SLIPSTREAM_TEST_SCHEMAS", 200))  # scripts/test --long schemas has 5,000
@@ -28,6 +28,7 @@ class CopyTest(TwoRegistriesTestCase):
 
     def test_all_versions_arrive_through_kills_and_429s(self):
         self.fill_source()
+        self.west.call("PUT", "/mode/:.eu:", {"mode": "IMPORT"})  # a context has its own
         self.east.call("PUT", "/config", {"compatibility": "FULL"})
         self.east.call("PUT", "/config/b1-value", {"compatibility": "NONE"})
         self.east.set_faults(busy=VERSIONS // 10 + 200)
@@ -82,7 +83,7 @@ class CopyTest(TwoRegistriesTestCase):
         self.east.register("whole", avro("Whole", part="Part"), references=reference("Part", "part"))
         self.produce(self.east.register("orders-value", avro("Order", "account")))
 
-        self.assertIn("id 2 means another schema", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertIn("id 2 means another schema", self.mirror(expected=EXIT_DIVERGENCE).stderr)
         self.assertEqual([(each["subject"], each["id"]) for each in self.west.versions()],
                          [("orders-value", 1), ("orders-value", 4), ("stock-value", 2)])
         self.assertEqual(self.target.client.offset("orders", 0), 2)
