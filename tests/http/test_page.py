@@ -36,7 +36,7 @@ VERDICTS = [
     ({"groups": [{"group": "billing", "state": "failed", "severity": "error", "reason": "allow <b>READ</b>"}]}, "error",
      "The offsets of 1 consumer group cannot be copied. Allow <b>READ</b>."),
     ({"audits": [AUDIT | {"troubles": [{"trouble": "gap", "severity": "error", "text": "partition orders-0: a gap", "remedy": "accept it"}]}]},
-     "error", "The audit reports partition orders-0: a gap. Accept it."),
+     "error", "Partition orders-0: a gap. Accept it."),
 ]
 
 
@@ -202,7 +202,7 @@ class PageTest(ProgramTestCase):
 
     def test_groups_that_are_ahead_are_in_view_and_come_first(self):
         text = self.shown_for({"groups": HEALTHY["groups"] + AHEAD, "audits": [AUDIT_OF_AHEAD]}, "document.body.innerText")
-        self.assertIn("16 consumer groups, 15 with a problem\ngroup-0 ahead at the target\n", text)
+        self.assertIn("16 consumer groups, 15 with a problem\ngroup-0 ahead\n", text)
         self.assertIn("\nbilling copied\n", text)
         self.assertIn("4 correct, 15 wrong", text)
         self.assertIn("warning 15 groups: ahead; delete their offsets", text)

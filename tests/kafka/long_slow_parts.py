@@ -1,11 +1,20 @@
-"""`join` and a link name the one part that is slow. tests/http/test_slow_parts.py has the other commands."""
+"""The rows of tests/http/test_slow_parts.py that need Kafka or strace, or take long. `join` has no throttle."""
 
 import itertools
 
 from tests.kafka.harness import write_config
 from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.support.ports import free_port_range
-from tests.support.slow_parts import BACKLOG, HTTP, SLOW_RATE, THROTTLE, SlowPartTestCase, slow_disk
+from tests.support.slow_parts import BACKLOG, HTTP, SLOW_RATE, THROTTLE, SlowCopyTestCase, SlowPartTestCase, slow_disk
+
+
+class LogDirTest(SlowCopyTestCase):
+    def test_a_slow_disk(self):
+        self.assert_all_name(("follow", "restore-files"), "disk", "the disk", prefix=lambda command: slow_disk(self.files / command, "orders"))
+
+    def test_a_replication_quota(self):
+        quota = ("-X", f"follower.replication.throttled.rate={SLOW_RATE}", "-X", "follower.replication.throttled.replicas=orders=*")
+        self.assert_all_name(("follow",), "throttle", "the throttle", flags=quota)
 
 
 class BrokerTestCase(SlowPartTestCase):
@@ -58,22 +67,16 @@ class JoinTest(BrokerTestCase):
     def test_a_slow_disk(self):
         self.assert_new_replica_is_limited_by(self.join(self.slow_disk), "disk", "the disk")
 
-    def test_a_throttle(self):
-        run = self.join()
-        self.cluster.driver.alter_topic(self.topic, follower_replication_throttled_replicas="*")
-        self.cluster.driver.call("alter_config", type="BROKER", name=str(self.node), configs={"follower.replication.throttled.rate": str(SLOW_RATE)})
-        self.assert_new_replica_is_limited_by(run, "throttle", "the throttle")
-
 
 class LinkTest(BrokerTestCase):
     def link(self, *flags, source_proxy=None, prefix=(), **settings):
-        source = self.lead("source", "--generate", f"{self.topic}:1:{BACKLOG}", "--broker-id", 70, proxy=source_proxy)
+        source = self.lead("source", "--generate", f"{self.topic}:1:{BACKLOG}", proxy=source_proxy)
         return self.start_broker("mirror", "--mode", "link", "--source", source.address, "--target-config", self.config(**settings),
                                  "--topic", self.topic, *flags, prefix=prefix)
 
     def test_a_slow_source(self):
         proxy = self.slow_proxy()
-        self.assert_limited_by(self.link(source_proxy=proxy), "source", "source broker 70", proxy.address)
+        self.assert_limited_by(self.link(source_proxy=proxy), "source", "source broker 1", proxy.address)
 
     def test_a_slow_broker_of_the_target(self):
         port = free_port_range(1)

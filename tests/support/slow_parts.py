@@ -12,6 +12,7 @@ from tests.support.tcp_proxy import TcpProxy
 BACKLOG = "64MB"
 SLOW_RATE = 200_000  # bytes per second
 THROTTLE = ("--throttle", f"{SLOW_RATE}B/s")
+SMALL_SPOOL = ("--spool", "8MiB")
 HTTP = ("--http", "127.0.0.1:0")
 CLEAR_SHARE = 0.75  # more than a wait that only comes first by chance
 
@@ -49,3 +50,38 @@ class SlowPartTestCase(ProgramTestCase):
         wait_until(lambda: f"\nslipstream_limit{{{labels}}} 1\n" in read("metrics"), lambda: read("metrics"))
         self.assertIn(f"\nslipstream_wait_seconds_total{{{labels}}} ", read("metrics"))
         wait_until(lambda: f"limited by {words}" in self.check(EXIT_DONE, "status", "--http", page).stdout, f"{words} in status")
+
+
+class SlowCopyTestCase(SlowPartTestCase):
+    """Runs the commands that need no Kafka side by side. A test may first replace the source, the target or a backup."""
+
+    leaders_per_test = True
+
+    @classmethod
+    def set_up_class(cls):
+        cls.source = cls.lead("source", "--generate", f"orders:2:{BACKLOG}").address
+        cls.backup = cls.work / "backup"
+        stored = cls.start("backup", "--bootstrap-server", cls.source, "--to", cls.backup, "--topic", "orders", *SMALL_SPOOL, "--until", "caught-up")
+        assert stored.wait() == EXIT_DONE, str(stored)
+
+    def setUp(self):
+        self.files = self.work / self._testMethodName
+        self.target = self.lead("target").address
+        self.new_backup = self.files / "backup"
+
+    def arguments(self, command):
+        return {"follow": ("follow", "--bootstrap-server", self.source, "--log-dir", self.files / command, *HTTP),
+                "mirror": ("mirror", "--source", self.source, "--target", self.target, "--topic-prefix", "east.", *HTTP),
+                "backup": ("backup", "--bootstrap-server", self.source, "--to", self.new_backup, *SMALL_SPOOL, *HTTP),
+                "restore-cluster": ("restore", self.backup, "--target", self.target),
+                "restore-files": ("restore", self.backup, "--log-dir", self.files / command)}[command]
+
+    def assert_all_name(self, commands, cause, words, address=None, flags=(), prefix=lambda _: ()):
+        runs = {command: self.start(*self.arguments(command), "--topic", "orders", *flags, prefix=prefix(command)) for command in commands}
+        for run in runs.values():
+            self.addCleanup(run.kill)
+        for command, run in runs.items():
+            with self.subTest(command):
+                run.wait_for_output(f", limited by {words}\n")
+                if "--http" in run.args:
+                    self.assert_limited_by(run, cause, words, address)
