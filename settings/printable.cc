@@ -105,7 +105,7 @@ void HidePasswordsOfAddresses(std::string& text) {
 void HideStrayKey(std::string& text) {
   constexpr size_t kBase64Digits = 43, kHexDigits = 64;
   const auto is_base64 = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '+' || c == '/'; };
-  for (const std::string before : {"unknown argument '", "unknown property '"}) {
+  for (const std::string before : {"unknown argument '", "unknown property '", " line 1: '"}) {
     if (!absl::StrContains(text, before)) continue;
     const size_t begin = text.find(before) + before.size();
     const std::string word = text.substr(begin, text.find('\'', begin) - begin);

@@ -229,7 +229,7 @@ class EncryptionTest(RestoreTestCase):
         self.add_day("monday")
         self.make_key_cheap()
         listing, keys = ("backup", "list", self.location), ("backup", "key")
-        for key in ("/3vEjRWeJCrze8SNFZ4k/vN7xI0Vn+Qq83vEjRWeJAb=", "5f3a9c21" * 8):
+        for key in ("/3vEjRWeJCrze8SNFZ4k/vN7xI0Vn+Qq83vEjRWeJAb=", "q83vEjR" * 6 + "A=", "5f3a9c21" * 8):
             for command in ((*listing, "--key-file", key), (*listing, key), (*listing, "--config", self.key_file_with(key)),
                             (*keys, "add", self.location, *self.key, "--new-key-file", key),
                             (*keys, "remove", self.location, *self.key, "--id", key)):

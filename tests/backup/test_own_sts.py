@@ -27,6 +27,6 @@ class OwnStsTest(ProgramTestCase):
         (token := self.work / "token").write_text("token")
         environment = ["env", "-i", f"HOME={self.work}", "AWS_EC2_METADATA_DISABLED=true", f"AWS_WEB_IDENTITY_TOKEN_FILE={token}",
                        f"AWS_ENDPOINT_URL=https://127.0.0.1:{server.server_port}"]
-        for ca, words in (("ca.pem", "responds 403"), ("foreign.pem", "is not trusted")):
+        for ca, words in (("ca.pem", "responds 403"), ("foreign.pem", "cannot be reached")):
             (config := self.work / "east.properties").write_text(f"to=s3://bucket/east\ns3.ca.location={certificates / ca}\n")
             self.assertIn(words, self.check(EXIT_AUTHENTICATION, "backup", "list", "--config", config, prefix=environment).stderr)
