@@ -362,8 +362,9 @@ asio::awaitable<std::optional<AuditReport>> MirrorAudit::Ask(Promise promise, Gr
 void MirrorAudit::TakeReport(const AuditReport& report) {
   std::vector<AuditItem> said, skipping;
   for (const AuditItem& item : report.items()) {
-    if (item.cause == Cause::kMorePartitions || (item.kind == ItemKind::kSettings && config_.copy_settings))
-      said.push_back(item);
+    // SettingSync warns of the others, but takes a setting that the target has accepted for applied.
+    const bool is_of_sync = item.kind == ItemKind::kSettings && item.cause != Cause::kSettingIgnored;
+    if (item.cause == Cause::kMorePartitions || (is_of_sync && config_.copy_settings)) said.push_back(item);
     if (item.kind == ItemKind::kGroup && item.cause == Cause::kAcceptedStart && skipping_.insert(item.name).second)
       skipping.push_back(item);
   }
