@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -202,9 +203,26 @@ absl::Status CheckListing(const absl::Status& listed, const OpenedBackup& backup
       ExitCode::kDivergence);
 }
 
+// Returns true if an archived entry may have a restore point that is closer to `at` than the chosen one.
+bool MayArchiveHaveCloserPoint(const OpenedBackup& backup, const std::string& at) {
+  const RestorePointSummary* const chosen = backup.Choose(at);
+  const std::optional<Timestamp> wanted = ParsePointInTime(at).value_or(std::nullopt);
+  if (chosen == nullptr || wanted == chosen->time) return false;
+
+  const bool is_newest = chosen == &backup.history.restore_points.back();
+  const int64_t last_between = is_newest ? backup.catalog.head().header.number : (chosen + 1)->entry - 1;
+  const std::set<std::string>& archived = backup.catalog.archived();
+  return archived.upper_bound(NumberedName(kLogFolder, chosen->entry)) !=
+         archived.upper_bound(NumberedName(kLogFolder, last_between));
+}
+
 // The newest restore point that can be read may be much older than the user thinks.
 absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreRequest& request, bool resumes) {
-  if (backup.catalog.damage().ok() || !request.at.empty() || resumes || request.accepts_gaps) return absl::OkStatus();
+  if (resumes || request.accepts_gaps) return absl::OkStatus();
+  if (!request.at.empty())
+    return MayArchiveHaveCloserPoint(backup, request.at) ? RefuseArchivedCatalog(backup) : absl::OkStatus();
+  if (backup.catalog.damage().ok()) return absl::OkStatus();
+
   SLIP_RETURN_IF_ERROR(RefuseArchivedCatalog(backup));
   return WithExitCode(absl::DataLossError(absl::StrCat(
                           "the catalog is damaged; add --accept-gaps for the newest restore point, or give "
@@ -245,11 +263,13 @@ absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const R
   SLIP_ASSIGN_OR_RETURN(RecordChoice choice, ChooseRecords(backup, whole.summary, undecided, request));
   for (const std::string& sentence : choice.remarks) backup.warn(sentence);
   for (const std::string& sentence : choice.shortfalls) backup.warn(sentence);
-  if (!choice.shortfalls.empty() && !request.accepts_gaps)
+  if (!choice.shortfalls.empty() && !request.accepts_gaps) {
+    SLIP_RETURN_IF_ERROR(RefuseArchivedCatalog(backup));
     return WithExitCode(
         absl::OutOfRangeError(
             "this restore would lack the first records of its range; add --accept-gaps to restore the others"),
         ExitCode::kGap);
+  }
 
   ranges.merge(choice.ranges);
   SLIP_RETURN_IF_ERROR(WarnOfSkippedKeys(whole, ranges, request, backup.warn));

@@ -101,6 +101,7 @@ class RecordChooser {
         below[partition] = {Offset{0}, range.from};
     if (below.empty()) return absl::OkStatus();
     SLIP_RETURN_IF_ERROR(topic.damage);
+    SLIP_RETURN_IF_ERROR(CheckHistoryBefore(backup_, topic.first));
 
     SLIP_ASSIGN_OR_RETURN(const bool is_named, NameEarlierRecords(name, topic, below));
     const bool names_start = request_.from_offset.value_or(0) > 0 || !request_.from_time.empty();  // 0 means "all"
@@ -195,6 +196,23 @@ absl::StatusOr<RecordChoice> ChooseRecords(const OpenedBackup& backup, const Res
   for (const TopicPartition& name : partitions) topics.insert(name.topic);
   return WithBackupExitCode(RecordChooser(backup, summary, request, std::move(topics)).Choose(partitions),
                             ExitCode::kCannotStart);
+}
+
+absl::Status CheckHistoryBefore(const OpenedBackup& backup, size_t restore_point) {
+  const Catalog& catalog = backup.catalog;
+  const std::vector<RestorePointSummary>& restore_points = backup.history.restore_points;
+  const std::string oldest_state = NumberedName(kStateFolder, catalog.oldest_state());
+  const std::set<std::string>& archived = catalog.archived();
+  const bool hides_entries = archived.lower_bound(kLogFolder) !=
+                             archived.lower_bound(NumberedName(kLogFolder, restore_points[restore_point].entry));
+  if (hides_entries || archived.contains(oldest_state))
+    return WithExitCode(catalog.CheckNothingIsArchived(), ExitCode::kAuthentication);
+
+  // After a prune, the oldest restore point is that of the oldest state.
+  if (catalog.oldest_state() == 0 || restore_points.front().entry <= catalog.oldest_state()) return absl::OkStatus();
+  return WithExitCode(
+      absl::DataLossError(absl::StrCat(backup.store->location(), "/", oldest_state, " is missing or damaged")),
+      ExitCode::kDivergence);
 }
 
 }  // namespace slipstream

@@ -27,4 +27,8 @@ absl::StatusOr<RecordChoice> ChooseRecords(const OpenedBackup& backup, const Res
                                            const std::vector<TopicPartition>& partitions,
                                            const RestoreRequest& request);
 
+// Fails if the history may lack restore points before the one with this index, because entries are archived or the
+// oldest state cannot be read. Sends no request.
+absl::Status CheckHistoryBefore(const OpenedBackup& backup, size_t restore_point);
+
 }  // namespace slipstream

@@ -9,6 +9,7 @@
 #include "jobs/amounts.h"
 #include "jobs/restore/append/append_remarks.h"
 #include "jobs/restore/append/last_accident.h"
+#include "jobs/restore/record_choice.h"
 #include "jobs/restore/restore_ranges.h"
 #include "log/status.h"
 
@@ -102,7 +103,21 @@ class AppendChooser {
     if (!is_one_restore_point) SLIP_RETURN_IF_ERROR(ReachBack(span));
     SLIP_ASSIGN_OR_RETURN(Found found, Take(span));
     if (CountOffsetsOf(found.records) == 0) return std::nullopt;
+    SLIP_RETURN_IF_ERROR(CheckStartOfRange(found));
     return std::optional(std::move(found));
+  }
+
+  // A range that begins with the oldest record in reach may have more in restore points that cannot be read.
+  absl::Status CheckStartOfRange(const Found& found) const {
+    if (!has_range_ || !found.span.first || restore_.accepts_gaps) return absl::OkStatus();
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, request_.At(*found.span.first));
+    for (const auto& [name, records] : found.records) {
+      const Offset start = LogStartAt(*oldest, name.partition);
+      if (!records.empty() && records.bounds().from == start && restore_.from_offset.value_or(0) < start.value)
+        return Annotate(CheckHistoryBefore(request_.backup, *found.span.first),
+                        "the append may lack the first records of its range, so it needs --accept-gaps");
+    }
+    return absl::OkStatus();
   }
 
   Searched AskForRange() const {
