@@ -82,7 +82,7 @@ class ModelTest(ProgramTestCase):
             self.random, self.backup = random.Random(seed), self.work / f"backup{seed}"
             lead = self.lead(f"cluster{seed}")
             self.cluster = lead.client
-            self.make_history()
+            self.make_history(pruned_step=self.random.randint(1, STEPS - 3) if seed % 2 else None)
             requests = [self.make_request(kind) for kind in KINDS]
             requests += [dataclasses.replace(self.make_request("in-place"), topics=[name]) if name in self.points[-1]
                          else self.make_request("append") for name in TOPICS]
@@ -92,7 +92,7 @@ class ModelTest(ProgramTestCase):
             lead.kill()
         self.assertEqual(set(+self.seen), {*KINDS, "in-place", "prune", "reached back", "left out"})
 
-    def make_history(self):
+    def make_history(self, pruned_step):
         self.points, self.times, topics = [], [], {}
         for step in range(STEPS):
             for name in TOPICS:
@@ -101,7 +101,7 @@ class ModelTest(ProgramTestCase):
                              "--format", "json")
             self.points.append(copy.deepcopy(topics))
             self.times.append(self.lines(run, "end")[0]["newest_moment"])
-            if 0 < step < STEPS - 2 and self.random.random() < 0.15:
+            if step == pruned_step:
                 time.sleep(1.1)  # the shortest --keep then leaves only the last restore point
                 self.check(EXIT_DONE, "backup", "prune", self.backup, "--keep", "1s", "--grace", "0")
                 del self.points[:-1], self.times[:-1]
