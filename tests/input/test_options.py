@@ -15,7 +15,7 @@ NEW_VARIABLES = {"--until", "--timeout", "--format", "--log-format", "--quiet", 
                  "--replication-factor", "--group-id", "--uncopied-dir", "--source-registry", "--target-registry"}
 SWITCH, WORDS = ("false", "true"), ("one", "two")
 # Two values as `config` shows them; the second is no default. Other flags take WORDS.
-VALUES = {"--threads": ("2", "3"), "--memory": ("128MiB", "256MiB"),
+VALUES = {"--threads": ("2", "3"), "--memory": ("128MiB", "256MiB"), "--log-level": ("info", "debug"),
           "--bootstrap-server": ("127.0.0.1:1", "127.0.0.1:2"), "--until": ("caught-up",) * 2, "--timeout": ("1h", "2h"),
           "--format": ("human", "json"), "--log-format": ("journald", "text"), "--throttle": ("1MB/s", "2MB/s"), "--interval": ("2s", "3s"),
           "--source-registry": ("http://127.0.0.1:1", "http://127.0.0.1:2"), "--target-registry": ("http://127.0.0.1:3", "http://127.0.0.1:4"),
