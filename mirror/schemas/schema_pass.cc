@@ -101,7 +101,8 @@ absl::Status SchemaPass::Compare() {
   for (const auto& [name, conflict] : plan_.conflicts) Note(name.subject, SubjectState::kDiffers, conflict);
   for (const auto& [name, reference] : plan_.blocked)
     Note(name.subject, registries_.at_source.contains(reference) ? SubjectState::kBehind : SubjectState::kHidden,
-         absl::StrCat("version ", name.version, " needs version ", reference.version, " of ", reference.subject));
+         absl::StrCat("version ", name.version, " needs version ", reference.version, " of ", reference.subject,
+                      ", which cannot be copied"));
   return absl::OkStatus();
 }
 

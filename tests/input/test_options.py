@@ -12,7 +12,7 @@ NO_SETTINGS = {"--help", "--help-all", "--config", "--property", "--accept-gaps"
 COST_DATA = {"--on-gap", "--accept-keys", "--repair-keys", "--follow-deletes", "--start-at", "--topic-config", "--keep", "--only-writer",
              "--confirm-direction", "--dry-run"}
 NEW_VARIABLES = {"--until", "--timeout", "--format", "--log-format", "--quiet", "--topic-prefix", "--rename", "--acls",
-                 "--replication-factor", "--group-id", "--uncopied-dir", "--source-registry", "--target-registry"}
+                 "--replication-factor", "--group-id", "--uncopied-dir", "--log-level", "--source-registry", "--target-registry"}
 SWITCH, WORDS = ("false", "true"), ("one", "two")
 # Two values as `config` shows them; the second is no default. Other flags take WORDS.
 VALUES = {"--threads": ("2", "3"), "--memory": ("128MiB", "256MiB"), "--log-level": ("info", "debug"),

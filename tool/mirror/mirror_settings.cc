@@ -47,7 +47,9 @@ absl::Status RefuseFlagsForLink(const MirrorFlags& flags, const PropertyTable& t
   return flags.target.empty() ? absl::OkStatus() : refuse("--target");
 }
 
-absl::Status ParseWrittenFlow(const PropertyTable& table, const WrittenFlow& flow, MirrorConfig& config) {
+absl::Status ParseWrittenFlow(const PropertyTable& table, WrittenFlow flow, MirrorConfig& config) {
+  SLIP_RETURN_IF_ERROR(CompleteRegistries(config, flow));
+
   const auto parse = [&table](const char* name, const std::string& text, TopicPatterns& patterns) {
     const absl::StatusOr<TopicPatterns> parsed = ParseFlowPatterns(text);
     if (parsed.ok()) patterns = *parsed;
@@ -83,7 +85,6 @@ absl::StatusOr<MirrorFlows> ReadOptionsWithoutFile(const MirrorFlags& flags) {
   }));
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, result.run));
   if (!runs && flow.topics.empty()) flow.topics = ".*";
-  SLIP_RETURN_IF_ERROR(CompleteRegistries(config, flow));
   SLIP_RETURN_IF_ERROR(ParseWrittenFlow(table, flow, config));
   if (std::string warnings = table.Warnings(); !warnings.empty()) result.notices.push_back(std::move(warnings));
   result.settings = table.SettingsInUse();

@@ -24,7 +24,8 @@ REGISTRIES = {"source.registry": "http://127.0.0.1:4", "target.registry": "http:
 # For each setting with a flag, a value that is not its default. The others take "a".
 SAMPLES = {"topics.rename": "a=b,c(.*)=d$1", "sync.topic.acls.enabled": True, "replication.factor": 2, "topic.configs": "retention.ms=1,segment.ms=2",
            "gap.policy": "continue", "start.at": "end", "uncopied.dir": "/tmp", "throttle": "50MB/s", "copy.memory": "16MiB", "copy.threads": 2,
-           "until": "caught-up", "timeout": "30m", "dry.run": True, "http": "127.0.0.1:3", "format": "human", "log.format": "json", "quiet": False}
+           "until": "caught-up", "timeout": "30m", "dry.run": True, "http": "127.0.0.1:3", "format": "human", "log.format": "json", "quiet": False,
+           "log.level": "debug"}
 
 
 def write_chart(folder, templates, **fields):

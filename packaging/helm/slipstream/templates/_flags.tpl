@@ -32,6 +32,7 @@ dry.run: dry-run
 http: http
 format: format
 log.format: log-format
+log.level: log-level
 quiet: quiet
 {{- end }}
 
