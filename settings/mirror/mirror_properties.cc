@@ -311,7 +311,7 @@ class FlowReader {
         absl::StrCat(file_.path(), ": ", key, " of ", name, ": ", file_.Explain(absl::StrCat(name, ".", key), what)));
   }
 
-  absl::StatusOr<MirroredCluster> ReadCluster(const std::string& name) {
+  absl::StatusOr<MirroredCluster> ReadCluster(const std::string& name, bool has_registry) {
     const std::string key = name + ".bootstrap.servers";
     const std::string servers = file_.Take(key);
     if (servers.empty()) return absl::InvalidArgumentError(absl::StrCat(file_.path(), ": ", key, " is missing"));
@@ -320,33 +320,38 @@ class FlowReader {
       return absl::InvalidArgumentError(
           absl::StrCat(file_.path(), ": ", key, ": ", file_.Explain(key, endpoints.status().message())));
     MirroredCluster cluster{*std::move(endpoints), {}};
-    absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(TakeSecurity(name));
+    absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(TakeSecurity(file_, name, has_registry));
     if (!security.ok()) return Annotate(security.status(), absl::StrCat(file_.path(), ": cluster ", name));
     cluster.client.security = *std::move(security);
     cluster.client.security.written_in = absl::StrCat("the --config file, with '", name, ".' before it");
     RenewRefusedPassword(cluster.client.security, {.path = file_.path(), .prefixes = {"", name + "."}});
     SLIP_RETURN_IF_ERROR(Annotate(CheckListenerProtocols(servers, cluster.client.security), file_.path()));
 
-    const absl::StatusOr<RegistryLogin> login = ParseRegistryLogin(TakeSecurity(name));
-    if (!login.ok()) return Annotate(login.status(), absl::StrCat(file_.path(), ": cluster ", name));
-    cluster.registry_login = *login;
+    // Without a registry in the flow, the login may be meant for a converter of Connect, so its errors do not count.
+    // It is still read, from a copy of the file, because `verify` may name the registries by flags.
+    MirrorMakerFile copy = file_;
+    const absl::StatusOr<RegistryLogin> login = ParseRegistryLogin(TakeSecurity(copy, name, /*with_registry=*/true));
+    if (!login.ok() && has_registry) return Annotate(login.status(), absl::StrCat(file_.path(), ": cluster ", name));
+    if (login.ok() && copy.CheckReferences().ok()) cluster.registry_login = *login;
     return cluster;
   }
 
   // A cluster's own "east.security.protocol" wins over "security.protocol", which counts for all.
-  std::map<std::string, std::string> TakeSecurity(const std::string& cluster) {
+  static std::map<std::string, std::string> TakeSecurity(MirrorMakerFile& file, const std::string& cluster,
+                                                         bool with_registry) {
     std::map<std::string, std::string> found;
     const auto take = [&](absl::string_view setting) {
       for (const std::string& key : {std::string(setting), absl::StrCat(cluster, ".", setting)})
-        if (file_.Has(key))
+        if (file.Has(key))
           found[std::string(setting)] =
-              absl::EndsWith(setting, ".location") ? ExpandHome(file_.Take(key)) : file_.Take(key);
+              absl::EndsWith(setting, ".location") ? ExpandHome(file.Take(key)) : file.Take(key);
     };
     for (const SecuritySetting& setting : SecuritySettings()) {
       take(setting.name);
       for (const absl::string_view alias : absl::StrSplit(setting.aliases, ' ', absl::SkipEmpty())) take(alias);
     }
-    for (const absl::string_view setting : kRegistryLoginSettings) take(setting);
+    if (with_registry)
+      for (const absl::string_view setting : kRegistryLoginSettings) take(setting);
     return found;
   }
 
@@ -363,10 +368,11 @@ class FlowReader {
     PropertyTable table = FlowProperties(written, flow.config);
     SLIP_RETURN_IF_ERROR(ReadValues(table, &written, flow.fingerprints));
     if (!written.enabled) return std::nullopt;
-    for (const std::string& cluster : {from, to}) FindCluster(cluster, flow.fingerprints);
+    const bool has_registries = flow.config.has_registries();
+    for (const std::string& cluster : {from, to}) FindCluster(cluster, has_registries, flow.fingerprints);
     MirrorConfig& config = flow.config;
-    SLIP_ASSIGN_OR_RETURN(config.source, ReadCluster(from));
-    SLIP_ASSIGN_OR_RETURN(config.target, ReadCluster(to));
+    SLIP_ASSIGN_OR_RETURN(config.source, ReadCluster(from, has_registries));
+    SLIP_ASSIGN_OR_RETURN(config.target, ReadCluster(to, has_registries));
     config.source.client.bootstrap_timeout = config.target.client.bootstrap_timeout = written.bootstrap_timeout;
     SLIP_RETURN_IF_ERROR(Annotate(ReadRegistries(written, config), absl::StrCat(file_.path(), ": ", flow.name)));
     SLIP_RETURN_IF_ERROR(ReadTopics(written, config));
@@ -412,12 +418,12 @@ class FlowReader {
   }
 
   // Adds how to reach a cluster to what `slipstream config` shows.
-  void FindCluster(const std::string& cluster, std::map<std::string, size_t>& fingerprints) {
+  void FindCluster(const std::string& cluster, bool has_registry, std::map<std::string, size_t>& fingerprints) {
     const std::string servers = cluster + ".bootstrap.servers";
     const SettingInUse found = file_.Find(servers, {servers}, "");
     fingerprints[servers] = absl::HashOf(found.value);
     found_.push_back(Show(found));
-    for (const auto& [key, value] : TakeSecurity(cluster)) {
+    for (const auto& [key, value] : TakeSecurity(file_, cluster, has_registry)) {
       const std::string own = absl::StrCat(cluster, ".", key);
       fingerprints[own] = absl::HashOf(value);
       found_.push_back(Show(file_.Find(own, {own, key}, "")));

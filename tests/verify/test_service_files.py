@@ -33,6 +33,12 @@ class ServiceFilesTest(TwoLeadersTestCase):
         run = self.check(code, "verify", "--complete", "--format", "json", *flags)
         return {line["item"]: (line["verdict"], line["detail"]) for line in self.lines(run, "item")}
 
+    def test_a_registrys_login_counts_only_with_registries(self):
+        registries = f"source.registry=http://{self.source.proxy.address}", f"target.registry=http://{self.target.proxy.address}"
+        for line in "east.basic.auth.user.info=${env:NOT_SET_FOR_TESTS}", f"schema.registry.ssl.truststore.location={self.work}/none":
+            self.check(EXIT_DONE, "config", "mirror", *self.mirror_file(line))
+            self.check(EXIT_USAGE, "config", "mirror", *self.mirror_file(line, *registries))
+
     def test_verify_judges_what_the_file_selects(self):
         self.source.create("orders-test")
         for group in "billing", "connect-sink":
