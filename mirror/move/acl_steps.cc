@@ -102,6 +102,15 @@ std::set<AclCreation> FindAclsOfApplications(const MoveFacts& facts) {
   return acls;
 }
 
+// A fence keeps the applications away from the source. At the target it would lock them out.
+bool MayBeAclFence(const AclCreation& acl) {
+  if (acl.permission_type != AclPermission::kDeny) return false;
+
+  const bool is_for_everybody = acl.principal == kEveryPrincipal && acl.host == "*";
+  const bool stops_consumers = acl.operation == AclOperation::kAll || acl.operation == AclOperation::kRead;
+  return acl.operation == AclOperation::kWrite || (is_for_everybody && stops_consumers);
+}
+
 std::string ResourceFlagOf(const AclCreation& acl) {
   if (acl.resource_type == AclResourceType::kCluster) return "--cluster";
   return absl::StrCat("--", NameForKafkaAcls(acl.resource_type), " ", QuoteForShell(acl.resource_name));
@@ -160,10 +169,8 @@ void AddAclSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   if (!facts.source_acls) return AddFirstAclsStep(facts, target, steps);
 
   std::vector<AclCreation> fences, others;
-  for (const AclCreation& acl : FindAclsOfApplications(facts)) {
-    const bool may_be_fence = acl.permission_type == AclPermission::kDeny && acl.operation == AclOperation::kWrite;
-    if (!target.Covers(acl)) (may_be_fence ? fences : others).push_back(acl);
-  }
+  for (const AclCreation& acl : FindAclsOfApplications(facts))
+    if (!target.Covers(acl)) (MayBeAclFence(acl) ? fences : others).push_back(acl);
 
   if (!fences.empty()) {
     steps.push_back(DescribeLackingAcls(fences, facts.target, "add those that are no fence for the cut-over"));

@@ -30,9 +30,11 @@ void AddLateStartStep(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   }
   if (step.topics.empty()) return;
 
-  step.text = absl::StrCat(ListSomeNames(step.topics), ": compacted, and a late start leaves out valid keys; ",
-                           "if you need them, ", step.commands.empty() ? "" : "stop the mirror, delete the copy, and ",
-                           "start the mirror with --start-at ", step.topics.front(), "=beginning");
+  step.text = absl::StrCat(
+      ListSomeNames(step.topics), ": compacted, and a late start leaves out valid keys; ", "if you need them, ",
+      step.commands.empty() ? "" : "stop the mirror, delete the copy unless others wrote to it, and ",
+      "start the mirror with --start-at ", step.topics.front(), "=beginning",
+      step.topics.size() > 1 ? " and the same for each other topic" : "");
   steps.push_back(std::move(step));
 }
 

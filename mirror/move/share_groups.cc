@@ -72,11 +72,13 @@ std::optional<AuditedOffset> PlaceShareStart(const TopicFacts& topic, int32_t in
   if (copy == topic.copy->partitions.end() || !copy->second.ok()) return std::nullopt;
 
   start = std::max(start, source->second->start);
-  Offset place = copy->second->start;
-  if (const auto note = topic.notes.find(index); note != topic.notes.end() && start >= note->second.origin().source)
-    place = std::max(place, note->second.PlaceOf(start).lowest);
-  return AuditedOffset{
-      .partition = {topic.copy_name, index}, .place = {place, place}, .lacking = source->second->end - start};
+  const Offset first = copy->second->start;
+  CopyBounds place{first, copy->second->end};
+  if (const auto note = topic.notes.find(index); note != topic.notes.end())
+    place = start >= note->second.origin().source ? note->second.PlaceOf(start) : CopyBounds{first, first};
+  return AuditedOffset{.partition = {topic.copy_name, index},
+                       .place = {std::max(place.lowest, first), std::max(place.highest, first)},
+                       .lacking = source->second->end - start};
 }
 
 }  // namespace
@@ -98,6 +100,7 @@ ShareGroupFacts CompareShareStarts(const std::string& group, const ShareStarts& 
       if (start->lacking > 0) backlog.push_back(*start);
       if (start->copy == start->place.lowest) continue;
 
+      step.is_manual = step.is_manual || start->place.lowest < start->place.highest;
       step.commands.push_back(target.Call("share-groups", "--reset-offsets --execute --group ", QuoteForShell(group),
                                           " --topic ", QuoteForShell(topic.copy_name), ":", each->first.partition,
                                           " --to-offset ", start->place.lowest.value));
@@ -135,7 +138,8 @@ asio::awaitable<void> AskShareGroups(AuditedCluster& source, AuditedCluster& cop
     if (!step.commands.empty() && group.copy_read.ok()) {
       step.cause = "share-start";
       step.text = absl::StrCat("share group ", name, " would begin at other records in the copy; set its start once ",
-                               "it has stopped, with the tools of Kafka 4.4 or later");
+                               "it has stopped, with the tools of Kafka 4.4 or later",
+                               step.is_manual ? ". Its exact place is unknown, so it may repeat records" : "");
       step.groups.push_back(name);
       audit.steps.push_back(std::move(step));
     }

@@ -156,6 +156,7 @@ class SettingStep {
 void AddSettingSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   SettingStep plain("change that once copying has ended", /*is_manual=*/false);
   SettingStep blocking("change that once it has enough replicas", /*is_manual=*/true);
+  SettingStep losing("change that only if an election may lose records", /*is_manual=*/true);
   SettingStep deleting("change that only if it may delete as early as the source", /*is_manual=*/true);
 
   for (const auto& [topic_name, topic] : facts.topics) {
@@ -171,10 +172,11 @@ void AddSettingSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
 
       SettingStep* step = DecidesAboutDeletion(name) ? &deleting : &plain;
       if (name == kReplicasForAcks && std::cmp_greater(LimitOf(source.value), replicas)) step = &blocking;
+      if (name == "unclean.leader.election.enable" && source.value == "true") step = &losing;
       step->Add(topic_name, name, *source.value, *copy->second.value);
     }
   }
-  for (const SettingStep* const step : {&plain, &blocking, &deleting}) step->Finish(facts, steps);
+  for (const SettingStep* const step : {&plain, &blocking, &losing, &deleting}) step->Finish(facts, steps);
 }
 
 }  // namespace

@@ -80,6 +80,8 @@ TEST_F(MoveSteps, NoScriptMakesACopyDeleteOrRefuseRecords) {
                {"segment.ms", "5", "9", false, nullptr},
                {"retention.ms", "5", "-1", true, "? "},
                {"retention.ms", "9", "5", true, nullptr},
+               {"unclean.leader.election.enable", "true", "false", false, "? "},
+               {"unclean.leader.election.enable", "false", "true", false, ""},
                {"remote.storage.enable", "true", "false", true, nullptr}};
   for (const auto& each : cases) {
     topic_.source_settings.emplace()[each.name] = {
@@ -118,6 +120,25 @@ TEST_F(MoveSteps, OnlyTheUsersOfMovingTopicsGetTheirAcls) {
   for (const Type type : {Type::kTopic, Type::kGroup, Type::kTransactionalId, Type::kCluster})
     facts_.target_acls->push_back(Rule(type, "*", "*", AclOperation::kAll));
   EXPECT_THAT(Commands(), testing::AllOf(testing::SizeIs(2), testing::Each(testing::HasSubstr("--deny"))));
+}
+
+TEST_F(MoveSteps, NoScriptLocksEverybodyOut) {
+  facts_.target_acls.emplace();
+  for (const AclOperation operation : {AclOperation::kAll, AclOperation::kRead, AclOperation::kWrite}) {
+    facts_.source_acls.emplace().push_back(
+        Rule(AclResourceType::kTopic, "orders", "*", operation, AclPermission::kDeny));
+    EXPECT_THAT(Commands(), testing::ElementsAre(testing::StartsWith("? ")));
+  }
+}
+
+TEST_F(MoveSteps, NoScriptMakesAShareGroupRepeatRecords) {
+  for (const bool has_checkpoint : {true, false}) {
+    AuditFacts audit = ShiftedCopy();
+    if (!has_checkpoint) audit.topics.front().notes.clear();
+    MoveStep step;
+    CompareShareStarts("workers", {{TopicPartition{"jobs", 0}, Offset{200}}}, {}, audit, KafkaTools(), step);
+    EXPECT_EQ(step.is_manual, !has_checkpoint);
+  }
 }
 
 TEST_F(MoveSteps, AShareGroupFailsOnlyIfItSkipsRecords) {
