@@ -22,6 +22,9 @@ absl::Status SchemaPass::Prove(const SchemaSamples& samples) {
   }
 
   if (std::ranges::any_of(samples, [](const auto& sample) { return !sample.first.guid.empty(); })) CompareGuids();
+  if (registries_.at_source.empty() && findings_.empty())
+    result_.steps.push_back(SchemasNotChecked(absl::StrCat(
+        registries_.source.url, " lists none; check that it is the source's registry, and this login's permissions")));
   return AddStepToLeaveImport();
 }
 

@@ -51,6 +51,11 @@ class ChecksTest(TwoRegistriesTestCase):
         self.assertNotIn("registry-mode", self.steps(self.gate("--records")))
         self.assertEqual(self.west.register("stock-value", STOCK), 2)
 
+    def test_an_empty_source_registry_proves_nothing(self):
+        self.produce(1)
+        self.mirror()
+        self.assertIn(f"{self.east.url} lists none", self.steps(self.gate())["schemas"]["text"])
+
     def test_schemas_that_nobody_has_checked_are_named(self):
         for words, change in ((None, lambda: self.source.client.produce("orders", 0, range(20))), ("records of orders", lambda: self.produce(1)),
                               ("the source has the topic _schemas", lambda: self.source.client.create("_schemas"))):

@@ -85,6 +85,10 @@ absl::StatusOr<std::list<VerifiedFlow>> ReadVerifiedFlows(const VerifyFlags& fla
 bool IsIdleAmongFlows(const AuditFacts& flow, const std::vector<GateFacts>& all) {
   if (!flow.source_opened.ok() || !flow.copy_opened.ok() || !flow.topics_listed.ok()) return false;
 
+  // A flow copies its whole registry, even without a topic.
+  const auto agrees = [](const SubjectFacts& subject) { return subject.state == SubjectState::kAgrees; };
+  if (!std::ranges::all_of(flow.subjects, agrees)) return false;
+
   std::set<std::string> copied;
   for (const GateFacts& each : all)
     for (const TopicFacts& topic : each.facts.topics)
