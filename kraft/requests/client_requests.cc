@@ -54,22 +54,30 @@ void ForEachUtf16Unit(absl::string_view text, Visit visit) {
   }
 }
 
+// Kafka's brokers ask any broker for the coordinator of a share partition, and do not retry after a refusal.
+constexpr CoordinatorType kShareCoordinator{2};
+
+KafkaError CheckMayFindCoordinator(const ClientRights& rights, CoordinatorType type, const std::string& key) {
+  const auto require = [](bool is_allowed, KafkaError refusal) { return is_allowed ? KafkaError::kNone : refusal; };
+  if (type == CoordinatorType::kGroup)
+    return require(rights.May(AclOperation::kDescribe, AclResourceType::kGroup, key),
+                   KafkaError::kGroupAuthorizationFailed);
+  if (type == CoordinatorType::kTransaction)
+    return require(rights.May(AclOperation::kDescribe, AclResourceType::kTransactionalId, key),
+                   KafkaError::kTransactionalIdAuthorizationFailed);
+  if (type == kShareCoordinator)
+    return require(rights.MayInCluster(AclOperation::kClusterAction), KafkaError::kClusterAuthorizationFailed);
+  return KafkaError::kInvalidRequest;
+}
+
 Coordinator Find(const ClusterImage& image, BrokerId self, const std::string& listener, const ClientRights& rights,
                  int8_t key_type, const std::string& key) {
   Coordinator found;
   found.key = key;
   const CoordinatorType type{key_type};
-  if (type != CoordinatorType::kGroup && type != CoordinatorType::kTransaction) {
-    found.error_code = KafkaError::kInvalidRequest;  // only brokers ask for others
-    return found;
-  }
-  const bool is_group = type == CoordinatorType::kGroup;
-  if (!rights.May(AclOperation::kDescribe, is_group ? AclResourceType::kGroup : AclResourceType::kTransactionalId,
-                  key)) {
-    found.error_code =
-        is_group ? KafkaError::kGroupAuthorizationFailed : KafkaError::kTransactionalIdAuthorizationFailed;
-    return found;
-  }
+  found.error_code = CheckMayFindCoordinator(rights, type, key);
+  if (found.error_code != KafkaError::kNone) return found;
+
   found.error_code = KafkaError::kCoordinatorNotAvailable;
   const AssignedPartition* const state = FindCoordinatorState(image, type, key);
   if (state == nullptr || state->leader == self || !image.IsAlive(state->leader)) return found;
@@ -85,6 +93,7 @@ Coordinator Find(const ClusterImage& image, BrokerId self, const std::string& li
 }  // namespace
 
 const ClusterTopic* FindCoordinatorTopic(const ClusterImage& image, CoordinatorType type) {
+  if (type == kShareCoordinator) return image.FindTopic("__share_group_state");
   return image.FindTopic(type == CoordinatorType::kGroup ? "__consumer_offsets" : "__transaction_state");
 }
 

@@ -24,8 +24,8 @@ void DescribeCluster(const ClusterImage& image, BrokerId self, const std::string
 void DescribeCluster(const ClusterImage& image, BrokerId self, const std::string& listener,
                      const DescribeClusterRequest& request, DescribeClusterResponse& response);
 
-// Returns the topic with the state of groups or of transactions. nullptr: it does not exist yet. Kafka's brokers create
-// it when a client looks for a coordinator.
+// Returns the topic with the state of groups, transactions or share groups. nullptr: it does not exist yet. Kafka's
+// brokers create it when a client looks for a coordinator.
 const ClusterTopic* FindCoordinatorTopic(const ClusterImage& image, CoordinatorType type);
 // Returns which partition of __consumer_offsets or __transaction_state, of `partitions`, has the state of a group or a
 // transactional.id: its leader is the coordinator.

@@ -98,7 +98,18 @@ TEST_F(FindCoordinatorsTest, ItIsTheLeaderOfTheGroupsPartitionAtTheClientsListen
 TEST_F(FindCoordinatorsTest, WithoutOneClientsAskAgain) {
   EXPECT_EQ(Find("a").error_code, KafkaError::kCoordinatorNotAvailable) << "this broker leads it for a moment";
   EXPECT_EQ(Find("b", 1).error_code, KafkaError::kCoordinatorNotAvailable) << "no transactions yet";
-  EXPECT_EQ(Find("b", 2).error_code, KafkaError::kInvalidRequest);
+  EXPECT_EQ(Find("b", 3).error_code, KafkaError::kInvalidRequest);
+}
+
+TEST_F(FindCoordinatorsTest, BrokersFindThatOfASharePartition) {
+  EXPECT_EQ(Find("b", 2).error_code, KafkaError::kCoordinatorNotAvailable);
+  PartitionRecord partition;
+  partition.topic_id = Uuid{9, 9};
+  partition.partition = 0;
+  partition.leader = BrokerId{1};
+  image_.Apply(TopicRecord{.name = "__share_group_state", .topic_id = partition.topic_id});
+  image_.Apply(partition);
+  EXPECT_EQ(Find("a", 2).node_id, BrokerId{1});
 }
 
 }  // namespace
