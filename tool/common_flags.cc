@@ -8,6 +8,10 @@
 
 #include <cstdlib>
 
+#include "settings/mirror/mirror_properties.h"
+#include "settings/paths.h"
+#include "tool/wipe_freed_memory.h"
+
 namespace slipstream {
 namespace {
 
@@ -116,6 +120,14 @@ const CLI::App* SubcommandNamed(const CLI::App& app, const std::string& word) {
   return nullptr;
 }
 
+// With the file of a mirror, a command reads the variables of its flows as the mirror does.
+bool ReadsVariablesOfFlows(const CLI::App& command) {
+  const WipeFreedMemory wipe;
+  const CLI::Option* const file = command.get_option_no_throw("--config");
+  return CommaListHas("verify,translate", command.get_name()) && file != nullptr && file->count() > 0 &&
+         IsMirrorFile(ExpandHome(file->results().front()));
+}
+
 }  // namespace
 
 std::vector<std::string> WarnOfFlagVariables(const CLI::App& app) {
@@ -126,6 +138,7 @@ std::vector<std::string> WarnOfFlagVariables(const CLI::App& app) {
     const char* const value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
     const CLI::Option* const option = command->get_option_no_throw(flag);
     if (value == nullptr || *value == '\0' || option == nullptr || option->count() > 0) continue;
+    if (absl::StrContains(commands, "verify") && ReadsVariablesOfFlows(*command)) continue;
     if (CommaListHas(commands, command->get_name()) && !CommaListHas(readers, command->get_name()))
       warnings.push_back(absl::StrCat(variable, " has no effect on ", command->get_name(), "; use ", flag));
   }

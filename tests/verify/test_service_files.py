@@ -39,6 +39,14 @@ class ServiceFilesTest(TwoLeadersTestCase):
             self.check(EXIT_DONE, "config", "mirror", *self.mirror_file(line))
             self.check(EXIT_USAGE, "config", "mirror", *self.mirror_file(line, *registries))
 
+    def test_verify_reads_the_variables_of_the_service(self):
+        self.source.create("orders-test")
+        config, variable = self.mirror_file(), ("env", "SLIPSTREAM_TOPICS_EXCLUDE=.*-test")
+        self.check(EXIT_DONE, "mirror", *config, "--until", "caught-up", prefix=variable)
+        run = self.check(EXIT_DONE, "verify", "--complete", *config, prefix=variable)
+        self.assertRegex(run.stdout, "(?m)^excused +topic orders-test")
+        self.assertNotIn("has no effect", run.stderr)
+
     def test_verify_judges_what_the_file_selects(self):
         self.source.create("orders-test")
         for group in "billing", "connect-sink":
