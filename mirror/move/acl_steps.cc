@@ -111,6 +111,18 @@ bool MayBeAclFence(const AclCreation& acl) {
   return acl.operation == AclOperation::kWrite || (is_for_everybody && stops_consumers);
 }
 
+// Returns true if a rule of the source excepts some clients from this permission, and the target lacks that rule.
+bool NeedsLackingDenial(const AclCreation& acl, const std::vector<AclCreation>& denials) {
+  const bool allows_writing = acl.permission_type == AclPermission::kAllow &&
+                              (acl.operation == AclOperation::kWrite || acl.operation == AclOperation::kAll);
+  return allows_writing && std::ranges::any_of(denials, [&acl](const AclCreation& denial) {
+           if (denial.resource_type != acl.resource_type) return false;
+           if (acl.resource_type == AclResourceType::kTopic && denial.resource_name != acl.resource_name) return false;
+           if (denial.principal == kEveryPrincipal) return denial.host != "*";  // else it excepts all, as a fence does
+           return acl.principal == kEveryPrincipal || acl.principal == denial.principal;
+         });
+}
+
 std::string ResourceFlagOf(const AclCreation& acl) {
   if (acl.resource_type == AclResourceType::kCluster) return "--cluster";
   return absl::StrCat("--", NameForKafkaAcls(acl.resource_type), " ", QuoteForShell(acl.resource_name));
@@ -171,6 +183,11 @@ void AddAclSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   std::vector<AclCreation> fences, others;
   for (const AclCreation& acl : FindAclsOfApplications(facts))
     if (!target.Covers(acl)) (MayBeAclFence(acl) ? fences : others).push_back(acl);
+
+  const auto is_safe = [&fences](const AclCreation& acl) { return !NeedsLackingDenial(acl, fences); };
+  const auto unsafe = std::stable_partition(others.begin(), others.end(), is_safe);
+  fences.insert(fences.end(), unsafe, others.end());
+  others.erase(unsafe, others.end());
 
   if (!fences.empty()) {
     steps.push_back(DescribeLackingAcls(fences, facts.target, "add those that are no fence for the cut-over"));

@@ -4,7 +4,8 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_replace.h>
 
-#include <algorithm>
+#include <chrono>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -40,16 +41,20 @@ void AddLateStartStep(const MoveFacts& facts, std::vector<MoveStep>& steps) {
 
 void AddProducerStep(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   MoveStep step{.cause = "recent-records", .is_manual = true};
-  std::chrono::seconds age = std::chrono::seconds::max();
+  std::map<std::chrono::seconds, std::vector<std::string>> by_age;
   for (const auto& [name, topic] : facts.topics) {
     if (!topic.written_within) continue;
     step.topics.push_back(name);
-    age = std::min(age, *topic.written_within);
+    by_age[*topic.written_within].push_back(name);
   }
   if (step.topics.empty()) return;
 
-  step.text = absl::StrCat(ListSomeNames(step.topics), ": the source's newest record is less than ", age.count(),
-                           " s old; if these offsets still grow, stop the producers");
+  for (const auto& [age, topics] : by_age)
+    absl::StrAppend(&step.text, ListSomeNames(topics),
+                    age.count() < 0
+                        ? ": the source has timestamps in the future; "
+                        : absl::StrCat(": the source's newest record is less than ", age.count(), " s old; "));
+  step.text += "if these offsets still grow, stop the producers";
   for (const std::vector<std::string>& some : DivideAmongRequests(step.topics, kNamesInCommandMax))
     step.commands.push_back(facts.source.Call("get-offsets", "--topic ", QuoteAsTopicPattern(some)));
   steps.push_back(std::move(step));

@@ -28,8 +28,9 @@ namespace {
 
 constexpr std::chrono::seconds kMoveSurveyMax{30};
 constexpr RetryLimit kMoveSurveyTries{.tries = 2};
-constexpr std::chrono::seconds kRecentAges[] = {std::chrono::seconds(10), std::chrono::minutes(1),
-                                                std::chrono::minutes(10)};
+// The first finds timestamps in the future, which would pass for new ones.
+constexpr std::chrono::seconds kRecentAges[] = {std::chrono::minutes(-1), std::chrono::seconds(10),
+                                                std::chrono::minutes(1), std::chrono::minutes(10)};
 
 // Also replaces `metadata`, which is that of `cluster`.
 Admin::Result<MetadataResponse> ReadReplicasAndRacks(Admin& cluster, ClusterMetadata& metadata) {

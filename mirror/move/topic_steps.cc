@@ -82,7 +82,9 @@ void AddReplicaSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
 
     const bool exists = !topic.copy_replicas.empty(), has_room = possible > has;
     std::string remedy = "add brokers to the target, unless it replicates by other means";
-    if (has_room) remedy = exists ? "add more" : absl::StrCat("start the mirror with --replication-factor ", possible);
+    if (has_room)
+      remedy = exists ? "add more, and wait until kafka-reassign-partitions --list is empty"
+                      : absl::StrCat("start the mirror with --replication-factor ", possible);
     MoveStep& step =
         by_text[absl::StrCat(": the copy ", exists ? "has " : "will have ", has, has == 1 ? " replica" : " replicas",
                              " instead of ", topic.source_replicas, "; ", remedy)];

@@ -141,6 +141,16 @@ TEST_F(MoveSteps, NoScriptMakesAShareGroupRepeatRecords) {
   }
 }
 
+TEST_F(MoveSteps, NoScriptAddsAPermissionWithoutItsException) {
+  facts_.target_acls.emplace();
+  for (const char* const allowed : {"*", "bob"}) {
+    facts_.source_acls = {Rule(AclResourceType::kTopic, "*", allowed, AclOperation::kAll),
+                          Rule(AclResourceType::kTopic, "orders", "bob", AclOperation::kWrite, AclPermission::kDeny)};
+    EXPECT_THAT(Commands(), testing::ElementsAre(testing::StartsWith("? kafka-acls --add --deny"),
+                                                 testing::StartsWith("? kafka-acls --add --allow")));
+  }
+}
+
 TEST_F(MoveSteps, AShareGroupFailsOnlyIfItSkipsRecords) {
   const struct {
     int64_t source, copy;  // -1: no start

@@ -49,6 +49,12 @@ class StepsTest(StepsTestCase):
         self.assertRegex(self.check(EXIT_DONE, "verify", "--complete", *self.sides).stdout,
                          r"\nto do +group billing still has members .*\n +\$ kafka-consumer-groups .*\ncomplete: .*; 2 to do before the move\n\Z")
 
+    def test_a_timestamp_in_the_future_is_no_age(self):
+        self.source.create("early")
+        self.source.put("early", 0, [("key", "value")], age_ms=-HOUR_MS // 2)
+        self.source.put("orders", 0, [("key", "value")], age_ms=120_000)
+        self.assertRegex(self.steps("doctor")["recent-records"]["text"], "^early: .* in the future; orders: .* less than 600 s old")
+
     def test_doctor_foretells_the_settings_and_the_command_settles_them(self):
         self.source.set("orders", "message.timestamp.type", "LogAppendTime")
         foretold = self.steps("doctor")
