@@ -34,7 +34,7 @@ PARTITIONS, BATCH_BYTES = 8, 100_000
 BUCKET = "bucket"
 PREFIX = "{prefix}"  # each run fills it in
 DAY_MINUTES = 24 * 60
-WEEK_MINUTES = 7 * DAY_MINUTES
+WEEK_MINUTES, KEPT_MINUTES = 7 * DAY_MINUTES, 3 * DAY_MINUTES
 GENERATED_CLUSTER_ID = "AAAAAAAAQACAAAAAAAAAAg"  # as in long_backup.cc
 
 
@@ -115,13 +115,15 @@ def measure_month(directory: pathlib.Path, backup: pathlib.Path, figures: Figure
     """The target is the cluster of the backup, where each topic was deleted and created again."""
     (log_dir := directory / "month").mkdir()
     (log_dir / "meta.properties").write_text(f"version=1\nnode.id=1\ncluster.id={GENERATED_CLUSTER_ID}\n")
-    requests = {"a restore point": ["--topic-prefix", "copy."], "--append": ["--append", "--last-deletion"],
+    requests = {"a restore point": ["--topic-prefix", "copy."], "--append": ["--append"],
                 "a range of the whole month": ["--topic-prefix", "copy.", "--from-time", "2020-01-01 00:00", "--to-time", "1h ago"]}
+    # The topics keep the records of the last restore point, and no older ones.
+    kept_seconds = int(time.time() - backup.stat().st_mtime + 1.01 * 60 * KEPT_MINUTES)
     lead = Lead(directory, log_dir)
     try:
         for number in range(100):
             lead.client.create(f"shop.events.{number}")
-            lead.client.set(f"shop.events.{number}", "retention.ms", int(time.time() - backup.stat().st_mtime + 60 * WEEK_MINUTES) * 1000)
+            lead.client.set(f"shop.events.{number}", "retention.ms", 1000 * kept_seconds)
         for name, flags in requests.items():
             for topics, pattern in (("1 topic", "shop.events.0"), ("100 topics", "shop.*")):
                 command = [program(), "restore", backup, "--target", lead.address, "--topic", pattern, "--dry-run", *flags]
@@ -153,7 +155,7 @@ def main(options: argparse.Namespace) -> None:
             with lead_broker(directory, program()) as target:
                 measure_week(directory, target, costs)
         if "month" in cases:
-            measure_month(directory, generated_backup(100, 30 * DAY_MINUTES, 1, 3 * DAY_MINUTES), costs)
+            measure_month(directory, generated_backup(100, 30 * DAY_MINUTES, 1, KEPT_MINUTES), costs)
     system = f"{os.cpu_count()} cores shared by all"
     rates.report(f"{options.mb:g} MB, {PARTITIONS} partitions, JSON in batches of 100 KB, loopback, {system}, median of {options.rounds}")
     costs.report(f"backups in a directory, {system}, one run")
