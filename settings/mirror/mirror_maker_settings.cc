@@ -120,6 +120,7 @@ UnsupportedSetting ExplainUnsupported(absl::string_view key, absl::string_view v
     return {absl::StrCat(no_effect, " without a flow in front; write ", flows.front(), ".", key)};
   if (found != kExplained.end() || name == nearest) return {no_effect};
   const std::string advice = meant.empty() ? "" : absl::StrCat(", did you mean ", meant, "?");
+  if (nearest == "log.level") return {no_effect + advice};  // such as librdkafka's log_level; the copy is the same
   if (!nearest.empty() && EditDistance(name, nearest) <= 2)
     return {absl::StrCat("there is no setting ", key, advice), true};
   return {meant == "topics" || meant == "groups" ? no_effect + advice : no_effect};

@@ -141,8 +141,8 @@ std::string DescribeOtherDefaults(const std::vector<SettingInUse>& settings) {
     lines.push_back(key);
   }
   if (topics.empty()) return "";
-  return absl::StrCat("unlike MirrorMaker 2, this mirror writes no ", absl::StrJoin(topics, " or "),
-                      " by default; set ", absl::StrJoin(lines, " and "),
+  return absl::StrCat("this mirror does not need MirrorMaker 2's topics for ", absl::StrJoin(topics, " and "),
+                      ", so they are off; set ", absl::StrJoin(lines, " and "),
                       " to true if other tools read them, else to false");
 }
 
@@ -268,10 +268,15 @@ class FlowReader {
       const std::vector<std::string> keys = flow == nullptr ? std::vector{setting.name} : KeysOf(*flow, table, setting);
       SettingInUse found = file_.Find(prefix + setting.name, keys, setting.by_default);
       if (found.value.empty() && !setting.may_be_empty) found.value = setting.by_default;
-      if (found.value != setting.by_default && table.PlaceOf(setting.name).empty())
-        if (const std::string why = SetOfFlow(setting, found.value); !why.empty() && is_in_use())
-          return Wrong(flow, setting.name,
-                       absl::StartsWith(why, "'") ? why : absl::StrCat("'", found.value, "' ", why));
+
+      const bool is_from_file = found.value != setting.by_default && table.PlaceOf(setting.name).empty();
+      const std::string why = is_from_file ? SetOfFlow(setting, found.value) : "";
+      if (!why.empty() && setting.name == kLogLevel) {  // MirrorMaker 2 ignores a line such as log.level=WARN
+        found.warning = absl::StrCat(found.origin, ": log.level has no effect unless it is info or debug");
+      } else if (!why.empty() && is_in_use()) {
+        return Wrong(flow, setting.name, absl::StartsWith(why, "'") ? why : absl::StrCat("'", found.value, "' ", why));
+      }
+
       if (setting.flag_repeats && !table.PlaceOf(setting.name).empty()) setting.set(found.value).IgnoreError();
       if (found.origin == "default" && !setting.flags.empty()) left_to_variables.insert(setting.name);
       if (found.origin != "default" && ChoosesPrefix(setting)) left_to_variables.erase("topic.prefix");

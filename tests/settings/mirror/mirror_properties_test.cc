@@ -369,8 +369,17 @@ TEST(MirrorProperties, AFileOfAnotherKindIsNamed) {
   EXPECT_THAT(FlowErrorOf("clusters=a\nsecurity.protocol=SSL\n"), HasSubstr("fewer than two"));
 }
 
+TEST(MirrorProperties, TheLogLevelOfAnotherProgramOnlyWarns) {
+  for (const char* line : {"log.level=WARN", "log_level=7"}) {
+    const MirrorFlows read = ReadFlows(OneFlowWith(line));
+    EXPECT_THAT(read.notices, ElementsAre(HasSubstr("has no effect"))) << line;
+    EXPECT_EQ(read.run.log_level, "info");
+  }
+  EXPECT_EQ(ReadFlows(OneFlowWith("log.level=debug")).run.log_level, "debug");
+}
+
 TEST(MirrorProperties, MissingCheckpointsAreNamedUntilTheFileDecides) {
-  EXPECT_THAT(ReadFlows(OneFlowWith("")).other_defaults, HasSubstr("no checkpoints or heartbeats"));
+  EXPECT_THAT(ReadFlows(OneFlowWith("")).other_defaults, HasSubstr("topics for checkpoints and heartbeats"));
   EXPECT_EQ(ReadFlows(OneFlowWith("emit.checkpoints.enabled=false\nemit.heartbeats.enabled=true")).other_defaults, "");
 }
 
