@@ -162,22 +162,33 @@ std::string DescribeShare(const nlohmann::json& status) {
       own, own + elsewhere);
 }
 
+// Returns the live page's word for a verdict of the JSON.
+std::string PlainVerdict(const std::string& verdict) {
+  if (verdict == "proven") return "correct";
+  if (verdict == "excused") return "accepted";
+  if (verdict == "short") return "wrong";
+  return verdict == "unknown" ? "not checked" : verdict;
+}
+
+// A note about a wrong item stops no copy, but matters before applications move.
+std::string DescribeAuditNote(const nlohmann::json& note) {
+  const std::string verdict = Cell(note, "verdict"), text = Cell(note, "text");
+  if (verdict != "short") return fmt::format("  {}: {}\n", PlainVerdict(verdict), text);
+  return fmt::format("  warning: {}{}\n", text, note.contains("remedy") ? "; " + Cell(note, "remedy") : "");
+}
+
 std::string DescribeAudit(const nlohmann::json& audit) {
   const std::string name = audit.contains("flow") ? "audit of " + Cell(audit, "flow") : "audit";
   if (!audit.contains("time")) return name + ": none has ended yet\n";
   std::vector<std::string> counts;
   for (const Verdict verdict : kAllVerdicts)
     if (const size_t count = audit.value(std::string(NameOf(verdict)), size_t{0}); count > 0)
-      counts.push_back(absl::StrCat(count, " ", NameOf(verdict)));
+      counts.push_back(absl::StrCat(count, " ", PlainVerdict(std::string(NameOf(verdict)))));
   std::string text = fmt::format("{}, {:.0f} s ago: {}\n", name, audit.value("age_seconds", 0.0),
                                  counts.empty() ? "no items" : absl::StrJoin(counts, ", "));
   for (const nlohmann::json& line : audit.value("troubles", nlohmann::json::array()))
     text += fmt::format("  {}: {}; {}\n", Cell(line, "trouble"), Cell(line, "text"), Cell(line, "remedy"));
-  for (const nlohmann::json& line : audit.value("notes", nlohmann::json::array())) {
-    const std::string verdict = Cell(line, "verdict");
-    const char* const word = verdict == "excused" ? "excused" : verdict == "unknown" ? "not checked" : "note";
-    text += fmt::format("  {}: {}\n", word, Cell(line, "text"));
-  }
+  for (const nlohmann::json& line : audit.value("notes", nlohmann::json::array())) text += DescribeAuditNote(line);
   return text;
 }
 

@@ -196,13 +196,13 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
       ->check(CLI::Range(0, 64));
   CLI::Option* const complete = command.add_flag(
       "--complete", flags.options.complete,
-      "the gate before a cut-over: exit with code 0 only if all topics, partitions, settings and groups "
-      "of A are proven in B, or excused; compares no records unless --records is added");
+      "check that B has all topics, partitions, settings and group offsets of A, and exit with code 4 if not; "
+      "compares no records unless --records is added");
   AddListFlag(command, "--group", flags.options.groups,
               "regular expression for the consumer groups to check; may be repeated (default with --complete and two "
               "clusters: all that have offsets of these topics)")
       ->check(NotEmpty());
-  command.add_flag("--acls", flags.options.acls, "also prove that B has the ACLs that a mirror or a restore copies")
+  command.add_flag("--acls", flags.options.acls, "also check that B has the ACLs that a mirror or a restore copies")
       ->needs(complete);
   AddVerifiedRegistries(command, complete, flags.options);
   AddListFlag(command, "--excuse", flags.options.excused,

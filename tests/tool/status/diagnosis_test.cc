@@ -150,8 +150,19 @@ TEST(DiagnosisTest, AnAuditFindsPartitionsByFlowAndSourceName) {
   const nlohmann::json status = ShownWithAudit(run);
   EXPECT_EQ(status["failed"], 1);
   EXPECT_EQ(status["partition_states"][2]["trouble"], "incomplete");
-  EXPECT_THAT(StatusTable(status, 0), testing::HasSubstr("\naudit of a->b, 7 s ago: 4 proven\n"));
+  EXPECT_THAT(StatusTable(status, 0), testing::HasSubstr("\naudit of a->b, 7 s ago: 4 correct\n"));
   EXPECT_THAT(MetricsText(run), testing::HasSubstr(R"(_audit_items{source="a",target="b",verdict="proven"} 4)"));
+}
+
+TEST(DiagnosisTest, StatusWarnsOfWrongItemsInEverydayWords) {
+  RunStatus run = AuditedMirror({});
+  nlohmann::json status = ShownWithAudit(run);
+  status["audits"] = nlohmann::json::parse(R"([{"time": "", "proven": 4, "excused": 1, "short": 15, "notes": [
+      {"verdict": "short", "text": "15 groups are ahead", "remedy": "delete their offsets"},
+      {"verdict": "excused", "text": "topic t is left out"}]}])");
+  EXPECT_THAT(StatusTable(status, 0), testing::HasSubstr(": 4 correct, 1 accepted, 15 wrong\n"
+                                                         "  warning: 15 groups are ahead; delete their offsets\n"
+                                                         "  accepted: topic t is left out\n"));
 }
 
 TEST(DiagnosisTest, ARunWithoutTopicsIsNotStarting) {
