@@ -147,14 +147,18 @@ void WarnIfFarBefore(const RestorePlan& plan, const OpenedBackup& backup, const 
                              FormatPointInTime(wanted), ": the backup has none in between"));
 }
 
-// Returns a sentence that names the last intact restore point before this one; "": there is none.
+// Returns a sentence that names the last intact restore point up to this one; "": there is none.
 // Reads the whole catalog.
 std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePointSummary& spoiled) {
   const absl::StatusOr<BackupDamage> damage =
       FindDamage(backup.catalog, {.known = backup.catalog.head().scrub.damaged});
+  if (!damage.ok()) return "";
+  if (!damage->restore_points.contains(spoiled.entry))  // a range has reached back into a damaged one
+    return absl::StrCat(". Only older records are lost: --at '", FormatPointInTime(spoiled.time), "' leaves them out");
+
   const RestorePointSummary* whole = nullptr;
   for (const RestorePointSummary& restore_point : backup.history.restore_points)
-    if (damage.ok() && restore_point.entry < spoiled.entry && restore_point.partitions_lacking == 0 &&
+    if (restore_point.entry < spoiled.entry && restore_point.partitions_lacking == 0 &&
         !damage->restore_points.contains(restore_point.entry))
       whole = &restore_point;
   return whole == nullptr

@@ -191,12 +191,13 @@ class Row:
         self.test.assertEqual(self._in_log_dir(name, "other"), ["friday"])
 
     def consume(self):
-        """It warns of gaps that the catalog shows, and stops at records that it cannot read."""
+        """It warns of gaps that the catalog shows, and passes records that it cannot read only with --accept-gaps."""
         stops = self.kind.folder == "data"
         run = self.run(self.refusal if stops else EXIT_DONE, "consume", "--topic", "orders")
         if stops:
             self.test.assertIn(run.stdout.split(), ([], ["sunday"]))
-        else:
+            run = self.run(self.refusal if self.needs_retrieval else EXIT_DONE, "consume", "--topic", "orders", "--accept-gaps")
+        if not self.needs_retrieval:
             self.test.assertEqual(run.stdout.split(), [day for day in DAYS if day != self.kind.costs])
         if self.kind.costs:
             self.test.assertRegex(run.stderr, f"{self.name}|lacks offsets")

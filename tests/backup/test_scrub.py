@@ -136,6 +136,17 @@ class ScrubTest(RestoreTestCase):
         advised = self.check(EXIT_DIVERGENCE, "restore", self.location, "--log-dir", self.restored).stderr.split("--at '")[1].split("'")[0]
         self.assertEqual(self.in_backup("--at", advised).stdout.splitlines(), numbered("monday") + numbered("tuesday"))
 
+    def test_a_range_that_reaches_old_damage_names_the_newest_moment(self):
+        self.back_up_expired_records().unlink()
+        flags = ("--rename", "orders=copy", "--from-offset", 0)
+        advised = self.into_cluster(*flags, expected=EXIT_DIVERGENCE).stderr.split("--at '")[-1].split("'")[0]
+        self.into_cluster(*flags, "--at", advised)
+        self.assertEqual(self.consume("copy"), numbered("tuesday"))
+
+    def test_consume_ends_after_a_lost_last_object(self):
+        self.back_up_three_days()[2].unlink()
+        self.assertEqual(self.in_backup("--accept-gaps").stdout.splitlines(), numbered("monday") + numbered("tuesday"))
+
     def test_an_erased_value_leaves_the_backup_only_if_asked(self):
         cluster = Client(self.address)
         cluster.create("orders")

@@ -177,7 +177,7 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
       .add_option(
           "--on-gap", flags.on_gap,
           "what to do if records were deleted before they were read; stop: exit with code 5; continue: print the "
-          "records after them (default)")
+          "records after them (default). If given, continue also passes damage in a backup")
       ->transform(OneOf({"stop", "continue"}));
   AddAcceptGapsFlag(command, [&flags] { flags.on_gap = "continue"; });
   AddTextFlag(command, "--isolation-level", flags.isolation_level, "same as isolation.level");
@@ -228,6 +228,7 @@ absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings) 
   settings.reader.topic = flags.topic;
   settings.reader.partition = flags.partition;
   settings.reader.stops_at_gap = flags.on_gap == "stop";
+  settings.reader.passes_damage = flags.on_gap == "continue";
   settings.reader.until_caught_up = !flags.until.empty();
   PropertyTable formatter = FormatterProperties(settings.lines);
   SLIP_RETURN_IF_ERROR(ApplyLineFlags(flags.formatter_properties, formatter, kConsumerFlag, SaysHowRecordsAreRead));

@@ -93,6 +93,8 @@ class ConsumedBackup final : public ConsumedRecords {
       if (read.ok()) read = TakeResponse(exchange.response.responses.front());
       sink_.on_response_end();
       has_response_ = true;
+      if (absl::IsDataLoss(read) && !config_.passes_damage)
+        read = absl::DataLossError(absl::StrCat(read.message(), "; --accept-gaps prints the intact records"));
       if (!read.ok()) co_return WithBackupExitCode(read, ExitCode::kRuntime);
     }
     co_return absl::OkStatus();
@@ -145,6 +147,10 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
   for (auto& [name, range] : planned) range.from = std::min(range.from, chosen.at(name).from);
   SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRanges(backup, *summary, planned));
   backup.index.reset();
+  if (config.passes_damage)
+    plan.on_damage = [lost = std::make_shared<LostRangeReporter>(backup.warn)](
+                         const PlannedRange& range, const absl::Status& why) { lost->Report(range, why); };
+
   SLIP_ASSIGN_OR_RETURN(TransactionLedger ledger,
                         WithBackupExitCode(ReadLedger(*backup.store, plan), ExitCode::kCannotStart));
   BackedUpTopic topic{std::move(backup), std::move(plan), std::move(ledger), {}};

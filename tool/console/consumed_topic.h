@@ -27,7 +27,8 @@ struct ConsumeReaderConfig {
   std::optional<Offset> offset;        // where to begin; nullopt: at `start`
   Timestamp start = kLatestTimestamp;  // or kEarliestTimestamp, or a time
   bool read_committed = false;
-  bool stops_at_gap = false;  // else it resumes after records that are gone
+  bool stops_at_gap = false;   // else it resumes after records that are gone
+  bool passes_damage = false;  // of a backup
   bool until_caught_up = false;
   int32_t fetch_bytes_min = 1;
   int32_t fetch_bytes_max = 50 << 20;
