@@ -317,6 +317,8 @@ asio::awaitable<void> LinkAudit::AskSchemas() {
   schemas.AddLatest(facts_);
 
   if (order_.lists_steps && order_.asks_source) schemas.AddSteps(facts_);
+  if (order_.only != nullptr)  // the link continues, and needs the import mode
+    std::erase_if(facts_.steps, [](const MoveStep& step) { return step.cause == kRegistryModeStep; });
   if (order_.lists_steps && !order_.asks_source)
     facts_.steps.push_back(SchemasNotChecked(
         "the newest ones may be missing. Import a placeholder with a far higher id before the target's registry leaves "

@@ -40,15 +40,26 @@ absl::StatusCode CodeOfRegistryStatus(int status) {
   return may_pass ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition;
 }
 
+std::string PathOfScope(const std::string& scope) { return scope.empty() ? "" : "/" + EscapeForUrl(scope); }
+
+std::string PrintRegistryPut(const RegistryAccess& access, const std::string& path, const char* member,
+                             absl::string_view value) {
+  return absl::StrCat("curl -f", access.login == RegistryLogin() ? "" : " --config target-registry.curlrc",
+                      " -X PUT -H 'Content-Type: application/json' -d ",
+                      InShellQuotes(WriteJsonFields({{member, std::string(value)}})), " ",
+                      QuoteForShell(access.url + path));
+}
+
 }  // namespace
 
 std::string RegistryAccess::PrintModeCommand(const std::string& scope, absl::string_view mode) const {
   // Without `force` a registry refuses IMPORT if it has subjects, and erases those that are softly deleted.
-  const std::string address = absl::StrCat(url, "/mode", scope.empty() ? "" : "/", EscapeForUrl(scope),
-                                           mode == kImportMode ? "?force=true" : "");
-  return absl::StrCat("curl -f", login == RegistryLogin() ? "" : " --config target-registry.curlrc",
-                      R"( -X PUT -H 'Content-Type: application/json' -d '{"mode":")", mode, R"("}' )",
-                      QuoteForShell(address));
+  const char* const query = mode == kImportMode ? "?force=true" : "";
+  return PrintRegistryPut(*this, absl::StrCat("/mode", PathOfScope(scope), query), "mode", mode);
+}
+
+std::string RegistryAccess::PrintCompatibilityCommand(const std::string& scope, absl::string_view level) const {
+  return PrintRegistryPut(*this, "/config" + PathOfScope(scope), "compatibility", level);
 }
 
 bool IsRefusalOfRegistry(const absl::Status& error) {
@@ -137,7 +148,10 @@ absl::StatusOr<std::set<Item>> RegistryClient::ReadPages(const std::string& path
 }
 
 absl::StatusOr<std::set<std::string>> RegistryClient::ListSubjects(bool with_deleted) {
-  return ReadPages<std::string>("/subjects", with_deleted, ParseSubjectList);
+  absl::StatusOr<std::set<std::string>> subjects = ReadPages<std::string>("/subjects", with_deleted, ParseSubjectList);
+  if (!absl::IsNotFound(subjects.status())) return subjects;
+  return Blame(absl::StatusCode::kNotFound,
+               "status 404; give the URL that Confluent's clients use, which for Apicurio ends like /apis/ccompat/v6");
 }
 
 absl::StatusOr<std::set<int32_t>> RegistryClient::ListVersions(const std::string& subject, bool with_deleted) {
@@ -174,17 +188,25 @@ absl::StatusOr<int64_t> RegistryClient::LookUpId(const std::string& subject, con
   return Expect(ParseNumberMember(body, "id"), "a schema with its id");
 }
 
+absl::StatusOr<std::string> RegistryClient::ReadSetting(const std::string& path, const char* member) {
+  const absl::StatusOr<std::string> body = Call("GET", path);
+  if (absl::IsNotFound(body.status()) || absl::IsUnimplemented(body.status())) return "";
+  SLIP_RETURN_IF_ERROR(body.status());
+  return Expect(ParseTextMember(*body, member), "the expected JSON object");
+}
+
 absl::StatusOr<std::string> RegistryClient::ReadInherited(const std::string& path, const char* member,
                                                           const std::string& scope) {
-  const absl::StatusOr<std::string> body =
-      Call("GET", scope.empty() ? path : absl::StrCat(path, "/", EscapeForUrl(scope), "?defaultToGlobal=true"));
-  std::string value;
-  if (!absl::IsNotFound(body.status()) && !absl::IsUnimplemented(body.status())) {
-    SLIP_RETURN_IF_ERROR(body.status());
-    SLIP_ASSIGN_OR_RETURN(value, Expect(ParseTextMember(*body, member), "the expected JSON object"));
+  if (!scope.empty()) {
+    absl::StatusOr<std::string> value =
+        ReadSetting(absl::StrCat(path, PathOfScope(scope), "?defaultToGlobal=true"), member);
+    if (!value.ok() || !value->empty()) return value;
   }
-  if (value.empty() && !scope.empty()) return ReadInherited(path, member, "");
-  return value;
+  return ReadSetting(path, member);
+}
+
+absl::StatusOr<std::string> RegistryClient::ReadOwnMode(const std::string& subject) {
+  return ReadSetting("/mode" + PathOfScope(subject), "mode");
 }
 
 absl::Status RegistryClient::Import(const ListedSchema& listed) {

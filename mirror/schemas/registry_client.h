@@ -24,6 +24,7 @@ struct RegistryAccess {
 
   // Returns the line for a shell that sets the mode of a subject or a context; "": of the registry.
   std::string PrintModeCommand(const std::string& scope, absl::string_view mode) const;
+  std::string PrintCompatibilityCommand(const std::string& scope, absl::string_view level) const;
 };
 
 // Returns true if the registry has refused this one request, so that others may still succeed.
@@ -54,6 +55,7 @@ class RegistryClient {
   absl::StatusOr<std::string> ReadCompatibility(const std::string& scope) {
     return ReadInherited("/config", "compatibilityLevel", scope);
   }
+  absl::StatusOr<std::string> ReadOwnMode(const std::string& subject);  // "": it inherits one
 
   absl::Status Import(const ListedSchema& listed);
   absl::Status DeleteSoftly(const SubjectVersion& version);
@@ -62,6 +64,7 @@ class RegistryClient {
  private:
   template <class Item, class Parse>
   absl::StatusOr<std::set<Item>> ReadPages(const std::string& path, bool with_deleted, const Parse& parse);
+  absl::StatusOr<std::string> ReadSetting(const std::string& path, const char* member);  // "": there is none
   absl::StatusOr<std::string> ReadInherited(const std::string& path, const char* member, const std::string& scope);
 
   // Returns the body of a successful response.

@@ -17,7 +17,6 @@ constexpr int kRefreshesBetweenSchemaPasses = 12;
 constexpr int kSchemaPassesBetweenFullOnes = 60;
 constexpr size_t kTopicsSampledForSchemas = 64;
 constexpr std::chrono::seconds kSampleForSchemasMax{3};
-constexpr int32_t kLikelySchemaIdMax = 10'000'000;  // larger numbers are mostly other data after a zero byte
 constexpr char kNameRegistries[] =
     ". Unless both clusters use one registry, add --source-registry and --target-registry";
 
@@ -154,7 +153,7 @@ asio::awaitable<void> SchemaCopy::AddUnchecked(const ClusterMetadata& source, Au
   sampling.Cancel();
   co_await sampling.WaitForAll();
 
-  if (samples.empty() || samples.begin()->first.id > kLikelySchemaIdMax) co_return;
+  if (samples.empty()) co_return;
   facts.steps.push_back(SchemasNotChecked(
       absl::StrCat("records of ", samples.begin()->second.topic, " seem to name their schema", kNameRegistries)));
 }

@@ -77,6 +77,7 @@ class SchemaPass {
   absl::Status ProveSample(const NamedSchema& named, const SampledSubject& subject);
   void CompareGuids();
   absl::Status AddStepToLeaveImport();
+  absl::Status AddStepForDefaultLevels();
 
   const SchemaPassKind kind_;
   RegistryPair& registries_;

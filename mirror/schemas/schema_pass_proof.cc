@@ -8,6 +8,15 @@
 #include "mirror/schemas/schema_pass.h"
 
 namespace slipstream {
+namespace {
+
+std::set<std::string> ListSchemaContexts(const SchemaListing& listing) {
+  std::set<std::string> contexts = {""};
+  for (const auto& [name, schema] : listing) contexts.insert(ContextOfSubject(name.subject));
+  return contexts;
+}
+
+}  // namespace
 
 absl::Status SchemaPass::Prove(const SchemaSamples& samples) {
   for (const ListedSchema& listed : registries_.at_source) {
@@ -25,7 +34,12 @@ absl::Status SchemaPass::Prove(const SchemaSamples& samples) {
   if (registries_.at_source.empty() && findings_.empty())
     result_.steps.push_back(SchemasNotChecked(absl::StrCat(
         registries_.source.url, " lists none; check that it is the source's registry, and this login's permissions")));
-  return AddStepToLeaveImport();
+
+  absl::Status asked = AddStepForDefaultLevels();
+  asked.Update(AddStepToLeaveImport());
+  if (!IsRefusalOfRegistry(asked)) return asked;
+  result_.steps.push_back(SchemasNotChecked(absl::StrCat("a registry's settings: ", asked.message())));
+  return absl::OkStatus();
 }
 
 absl::Status SchemaPass::ProveId(const ListedSchema& listed) {
@@ -72,23 +86,39 @@ void SchemaPass::CompareGuids() {
   }
 }
 
+// The target's own subjects inherit these too, so only the user changes them.
+absl::Status SchemaPass::AddStepForDefaultLevels() {
+  MoveStep step{.cause = "registry-compatibility",
+                .text =
+                    "new subjects get another compatibility in the target's schema registry; set the source's "
+                    "default, unless others rely on the target's",
+                .is_manual = true};
+  for (const std::string& context : ListSchemaContexts(registries_.at_source)) {
+    SLIP_ASSIGN_OR_RETURN(const std::string wanted, source_.ReadCompatibility(context));
+    SLIP_ASSIGN_OR_RETURN(const std::string present, target_.ReadCompatibility(context));
+    if (!wanted.empty() && wanted != present)
+      step.commands.push_back(registries_.target.PrintCompatibilityCommand(context, wanted));
+  }
+
+  if (!step.commands.empty()) result_.steps.push_back(std::move(step));
+  return absl::OkStatus();
+}
+
 absl::Status SchemaPass::AddStepToLeaveImport() {
-  std::set<std::string> contexts = {""};
-  for (const auto& [name, schema] : registries_.at_source) contexts.insert(ContextOfSubject(name.subject));
+  const std::set<std::string> contexts = ListSchemaContexts(registries_.at_source);
+  std::set<std::string> scopes = contexts;
+  for (const auto& [name, schema] : registries_.at_source) scopes.insert(name.subject);
 
   MoveStep step{.cause = kRegistryModeStep,
                 .text =
                     "the target's schema registry is still in mode IMPORT, where producers cannot add a schema; "
-                    "change that once the copy has ended"};
-  for (const std::string& context : contexts) {
-    const absl::StatusOr<std::string> mode = target_.ReadMode(context);
-    if (IsRefusalOfRegistry(mode.status())) {
-      result_.steps.push_back(SchemasNotChecked(absl::StrCat("the target's mode: ", mode.status().message())));
-      break;
-    }
-    SLIP_RETURN_IF_ERROR(mode.status());
-    if (*mode == kImportMode) step.commands.push_back(registries_.target.PrintModeCommand(context, "READWRITE"));
+                    "change that only when the last application moves, and no mirror or link copies schemas"};
+  for (const std::string& scope : scopes) {
+    SLIP_ASSIGN_OR_RETURN(const std::string mode,
+                          contexts.contains(scope) ? target_.ReadMode(scope) : target_.ReadOwnMode(scope));
+    if (mode == kImportMode) step.commands.push_back(registries_.target.PrintModeCommand(scope, "READWRITE"));
   }
+
   if (!step.commands.empty()) result_.steps.push_back(std::move(step));
   return absl::OkStatus();
 }

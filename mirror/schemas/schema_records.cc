@@ -35,15 +35,23 @@ std::optional<NamedSchema> ParseSchemaHeader(ByteSpan bytes) {
   return NamedSchema{0, std::move(guid)};
 }
 
+// A time in milliseconds, written as a long, looks like an id of about 100,000.
+bool IsLikelySchemaId(int32_t id, const std::optional<ByteSpan>& data) {
+  const bool may_be_long = data && data->size() == sizeof(int64_t);
+  return id <= (may_be_long ? 10'000 : 10'000'000);
+}
+
 asio::awaitable<absl::Status> SampleSchemasFrom(PartitionReader& source, const SchemaSamplePlace& place, Offset from,
-                                                SchemaSamples& samples) {
+                                                SampledRecords which, SchemaSamples& samples) {
   const std::string& topic = place.partition.topic;
   int64_t visited = 0;
   const auto visit = [&](const Record& record) {
     if (++visited > kSchemaSampleOffsets) return;
     for (const bool of_key : {false, true}) {
       const char* const suffix = of_key ? "-key" : "-value";
-      if (const std::optional<NamedSchema> named = FindNamedSchema(record, of_key))
+      const std::optional<NamedSchema> named = FindNamedSchema(record, of_key);
+      if (!named) continue;
+      if (which != SampledRecords::kNewest || IsLikelySchemaId(named->id, of_key ? record.key : record.value))
         samples.try_emplace(*named, SampledSubject{topic, topic + suffix, place.copy_name + suffix});
     }
   };
@@ -134,9 +142,9 @@ asio::awaitable<absl::Status> SampleSchemas(asio::io_context& io, PartitionReade
   const auto sample = [&](size_t i) -> asio::awaitable<absl::Status> {
     const LogEnds& ends = places[i].ends;
     const Offset newest = std::max(ends.start, Offset{ends.end.value - kSchemaSampleOffsets});
-    SLIP_CO_RETURN_IF_ERROR(co_await SampleSchemasFrom(source, places[i], newest, samples));
+    SLIP_CO_RETURN_IF_ERROR(co_await SampleSchemasFrom(source, places[i], newest, which, samples));
     if (which == SampledRecords::kNewest || newest == ends.start) co_return absl::OkStatus();
-    co_return co_await SampleSchemasFrom(source, places[i], ends.start, samples);
+    co_return co_await SampleSchemasFrom(source, places[i], ends.start, which, samples);
   };
   const std::vector<absl::Status> results = co_await AskEachIndex(io, places.size(), kSchemaSamplesAtOnce, sample);
 

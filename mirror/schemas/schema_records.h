@@ -42,7 +42,10 @@ struct SchemaSamplePlace {
 // Returns the source's partitions that have records, and are to be copied.
 std::vector<SchemaSamplePlace> ListSchemaSamplePlaces(const AuditFacts& facts);
 
-enum class SampledRecords : uint8_t { kNewest, kOldestAndNewest };
+enum class SampledRecords : uint8_t {
+  kOldestAndNewest,
+  kNewest,  // for a hint that no registry confirms, so it skips data that is more likely a number
+};
 
 // Adds what these partitions' records name, also if it returns the error of one. All arguments outlive the call.
 asio::awaitable<absl::Status> SampleSchemas(asio::io_context& io, PartitionReader& source,

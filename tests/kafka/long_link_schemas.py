@@ -31,7 +31,8 @@ class LinkSchemasTest(TopicsTestCase):
         east.register("trial", avro("Trial"))
         newest = east.register("orders-value", avro("Order", "account", "cents"))
         self.assertIn("--excuse schemas:trial", self.promote(config, "orders", expected=EXIT_RUNTIME).stderr)
-        self.assertIn("still in mode IMPORT", self.promote(config, "orders", extra=("--excuse", "schemas:trial")).stdout)
+        self.assertIn("still in mode IMPORT", self.promote(config, extra=("--dry-run", "--excuse", "schemas:trial")).stdout)
+        self.assertNotIn("READWRITE", self.promote(config, "orders", extra=("--excuse", "schemas:trial")).stdout)
         self.assertEqual(west.call("GET", "/subjects/orders-value/versions/2")["id"], newest)
 
         source.kill()

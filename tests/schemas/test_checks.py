@@ -5,6 +5,7 @@ import subprocess
 
 from tests.schemas.two_registries import ORDER, STOCK, TwoRegistriesTestCase
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE
+from tests.support.record_batches import encode_batch
 from tests.support.registries import avro
 
 
@@ -40,16 +41,20 @@ class ChecksTest(TwoRegistriesTestCase):
                 self.assertEqual(self.causes(run), {"schemas:orders-value": cause} if cause else {})
         self.gate("--excuse", "schemas:orders-value")
 
-    def test_the_printed_command_ends_the_import(self):
+    def test_the_printed_commands_end_the_import(self):
         self.produce(self.east.register("orders-value", ORDER))
         self.source.client.create("_schemas")
+        self.east.call("PUT", "/config", {"compatibility": "FORWARD"})
+        self.west.call("PUT", "/mode/orders-value", {"mode": "IMPORT"})
         self.mirror()
         self.assertIn("still in IMPORT", self.check(EXIT_DONE, "verify", "--complete", *self.sides()).stdout.splitlines()[-1])
 
-        [command] = self.steps(self.gate())["registry-mode"]["commands"]
-        subprocess.run(["sh", "-c", command], check=True, capture_output=True)
-        self.assertNotIn("registry-mode", self.steps(self.gate("--records")))
+        causes, steps = {"registry-mode", "registry-compatibility"}, self.steps(self.gate())
+        for cause in causes:
+            subprocess.run(["sh", "-ec", "\n".join(steps[cause]["commands"])], check=True, capture_output=True)
+        self.assertFalse(causes & self.steps(self.gate("--records")).keys())
         self.assertEqual(self.west.register("stock-value", STOCK), 2)
+        self.assertEqual(self.west.register("orders-value", avro("Order")), 3)
 
     def test_an_empty_source_registry_proves_nothing(self):
         self.produce(1)
@@ -57,7 +62,8 @@ class ChecksTest(TwoRegistriesTestCase):
         self.assertIn(f"{self.east.url} lists none", self.steps(self.gate())["schemas"]["text"])
 
     def test_schemas_that_nobody_has_checked_are_named(self):
-        for words, change in ((None, lambda: self.source.client.produce("orders", 0, range(20))), ("records of orders", lambda: self.produce(1)),
+        longs = encode_batch([((1_700_000_000_000 + n).to_bytes(8, "big"), n.to_bytes(8, "big")) for n in range(20)])
+        for words, change in ((None, lambda: self.source.client.put_batch("orders", 0, longs)), ("records of orders", lambda: self.produce(1)),
                               ("the source has the topic _schemas", lambda: self.source.client.create("_schemas"))):
             change()
             self.mirror(with_registries=False)

@@ -64,7 +64,7 @@ class CopyTest(TwoRegistriesTestCase):
             "/mode?force=true": lambda: self.west.set_mode("READWRITE"),
             "/mode/orders-value?force=true": lambda: self.west.call("PUT", "/mode/orders-value", {"mode": "READONLY"}),
             "status 403": lambda: self.west.set_faults(route="GET /subjects", status=403),
-            "status 404": lambda: self.west.set_faults(route="GET /subjects", status=404),
+            "/apis/ccompat/v6": lambda: self.west.set_faults(route="GET /subjects", status=404),
         }
         for words, prepare in cases.items():
             with self.subTest(words):

@@ -49,7 +49,6 @@ class MirrorCheckup {
       target_.Warn("topics", *kept);
     ChooseCopies(topics);
     CheckTarget();
-    CheckRegistries(config_, of_target_);
     if (topics_.empty()) return;
     ReadSourceSettings();
     PlanTarget();
@@ -390,6 +389,7 @@ void CheckMirror(MirrorFlow& flow, const ReportFinding& report) {
   const ReportFinding of_source = about(has_names ? flow.config.mirror_maker.source : "source"),
                       of_target = about(has_names ? flow.config.mirror_maker.target : "target");
   MirrorCheckup(flow.config, of_source, of_target).Run();
+  CheckRegistries(flow.config, about("registries"));
 }
 
 }  // namespace slipstream
