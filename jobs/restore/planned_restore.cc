@@ -30,11 +30,11 @@ constexpr std::chrono::minutes kRestorePointIsFarBefore{5};
 
 // Somebody who restores a topic mostly wants it as it was before it was deleted.
 absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePoint& chosen, const TopicFilter& topics,
-                                 const std::set<std::string>& present, bool are_named) {
+                                 const std::set<std::string>& present, const RestoreRequest& request) {
   for (const auto& [topic, deletion] : FindDeletedTopics(backup.history, chosen.summary.entry)) {
     SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(topic));
     const bool exists = present.contains(topic);
-    if (!matches || (!exists && !are_named)) continue;
+    if (!matches || (!exists && request.topics.empty() && !ReachesBack(request))) continue;
     WarnOfDeletedTopic(backup, chosen.summary, topic, deletion, exists);
   }
   return absl::OkStatus();
@@ -78,10 +78,14 @@ absl::StatusOr<RestorePoint> ChooseRestoredPartitions(const OpenedBackup& backup
     of_vendor.insert(each.topic);
     return false;
   };
-  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const summary,
-                        noted != nullptr ? noted : backup.Require(request.at));
+  const RestorePointSummary* summary = noted;
+  if (summary == nullptr) {
+    const auto is_wanted = [&filter](const std::string& name) { return filter.Matches(name).value_or(false); };
+    SLIP_ASSIGN_OR_RETURN(summary,
+                          ReachesBack(request) ? FindEndOfReach(backup, is_wanted) : backup.Require(request.at));
+  }
   SLIP_ASSIGN_OR_RETURN(RestorePoint chosen, ReadChosenPart(backup, *summary, is_chosen));
-  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, chosen, filter, all, !request.topics.empty()));
+  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, chosen, filter, all, request));
   if (!of_vendor.empty()) backup.warn(ExplainVendorTopics({of_vendor.begin(), of_vendor.end()}));
 
   SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses,

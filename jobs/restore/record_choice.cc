@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "backup/topic_history.h"
 #include "backup/topic_restore_points.h"
 #include "jobs/amounts.h"
 #include "jobs/restore/restore_ranges.h"
@@ -23,8 +24,10 @@ struct ReachedTopic {
   const TopicAtRestorePoint* newest = nullptr;
   PartitionRanges stored;  // from the log start offsets of `first` to the ends of the newest restore point
   size_t first = 0;
-  absl::Status damage;  // why `first` is the newest restore point
+  absl::Status damage;  // why restore points before `first` may be in reach too
 };
+
+bool LacksDescription(const TopicAtRestorePoint* then) { return then != nullptr && then->described.partitions == 0; }
 
 class RecordChooser {
  public:
@@ -33,7 +36,7 @@ class RecordChooser {
       : backup_(backup),
         request_(request),
         newest_(RestorePointsUpTo(backup.history.restore_points, summary.entry) - 1),
-        reaches_back_(request.at.empty() && (request.from_offset || !request.from_time.empty())),
+        reaches_back_(ReachesBack(request)),
         restore_points_(backup.catalog, backup.history, std::move(topics)) {}
 
   absl::StatusOr<RecordChoice> Choose(const std::vector<TopicPartition>& partitions) {
@@ -80,12 +83,30 @@ class RecordChooser {
     if (std::ranges::none_of(topic.stored, [this](const auto& each) { return MayBeginBelow(each.second.from); }))
       return absl::OkStatus();
 
-    SLIP_ASSIGN_OR_RETURN(const size_t first, restore_points_.FindFirstInReach(name, newest_, newest_));
-    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, restore_points_.At(name, first));
-    topic.first = first;
+    absl::StatusOr<size_t> first = restore_points_.FindFirstInReach(name, newest_, newest_);
+    if (first.ok() && *first > 0 && LacksDescription(restore_points_.At(name, *first - 1).value_or(nullptr)))
+      first = absl::DataLossError("the catalog has lost the entry that describes it");
+    if (!absl::IsDataLoss(first.status())) SLIP_RETURN_IF_ERROR(first.status());
+    topic.first = first.ok() ? *first : FindReadableInReach(name, *topic.newest);
+    SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, restore_points_.At(name, topic.first));
     for (auto& [partition, range] : topic.stored)
       range.from = std::min(range.from, LogStartAt(*oldest, partition.partition));
-    return absl::OkStatus();
+    return first.status();
+  }
+
+  // Bisects a damaged catalog for an old restore point that can be read, and whose records `newest` knows.
+  size_t FindReadableInReach(const std::string& name, const TopicAtRestorePoint& newest) {
+    const TopicAtRestorePoint without_id{{}, newest.marks};
+    size_t found = newest_;
+    for (size_t low = 0; low < found;) {
+      const size_t middle = low + (found - low) / 2;
+      const TopicAtRestorePoint* const then = restore_points_.At(name, middle).value_or(nullptr);
+      if (then != nullptr && KnowsRecordsOf(LacksDescription(then) ? without_id : newest, *then))
+        found = middle;
+      else
+        low = middle + 1;
+    }
+    return found;
   }
 
   // The backup copies a compacted topic again to drop its old values. Without an id it may be another topic.
@@ -158,9 +179,8 @@ class RecordChooser {
     if (last != newest_)
       return absl::StrCat("they are in an earlier copy, which ends with --at '",
                           FormatPointInTime(backup_.history.restore_points[last].time), "'");
-    return request_.at.empty()
-               ? "add --from-offset 0 to get them"
-               : "an earlier --at gets them, and so does a start without --at if the topic still exists";
+    return request_.at.empty() ? "add --from-offset 0 to get them"
+                               : "a start without --at gets them; if the topic was created again, --append does";
   }
 
   absl::Status RemarkOnPrune(const std::map<std::string, ReachedTopic>& topics) {
@@ -188,6 +208,23 @@ class RecordChooser {
 };
 
 }  // namespace
+
+absl::StatusOr<const RestorePointSummary*> FindEndOfReach(const OpenedBackup& backup, const TopicChooser& is_wanted) {
+  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const newest, backup.Require(""));
+  SLIP_ASSIGN_OR_RETURN(const auto restore_point, backup.Read(*newest));
+  for (const auto& [name, described] : restore_point->source.topics)
+    if (!IsInternalTopic(name) && is_wanted(name)) return newest;
+
+  const RestorePointSummary* end = nullptr;
+  for (const auto& [name, deletion] : FindDeletedTopics(backup.history, newest->entry)) {
+    if (!is_wanted(name)) continue;
+    SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const last,
+                          WithBackupExitCode(LastRestorePointBefore(backup.catalog, backup.history, name, deletion),
+                                             ExitCode::kCannotStart));
+    if (last != nullptr && (end == nullptr || last->entry > end->entry)) end = last;
+  }
+  return end != nullptr ? end : newest;
+}
 
 absl::StatusOr<RecordChoice> ChooseRecords(const OpenedBackup& backup, const RestorePointSummary& summary,
                                            const std::vector<TopicPartition>& partitions,

@@ -15,6 +15,13 @@
 
 namespace slipstream {
 
+inline bool ReachesBack(const RestoreRequest& request) {
+  return request.at.empty() && (request.from_offset || !request.from_time.empty());
+}
+
+// Returns the newest restore point. If all wanted topics are deleted, it returns the last one that has one of them.
+absl::StatusOr<const RestorePointSummary*> FindEndOfReach(const OpenedBackup& backup, const TopicChooser& is_wanted);
+
 struct RecordChoice {
   PartitionRanges ranges;
   // Sentences about records of the range that `ranges` leave out.

@@ -266,11 +266,9 @@ class ClusterAppendRun {
     const auto search = [&](size_t i) { return SearchForCopy(target_.uncommitted_reader(), searches[i]); };
     const std::vector<absl::Status> results = co_await AskEachIndex(io_, searches.size(), kAppendsReadAtOnce, search);
 
-    const bool may_duplicate = request_.from_offset && request_.to_offset;
-    if (!may_duplicate)
-      SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(
-          RefuseFoundCopies(*backup_.store, append.planned->plan, append.ledger, choice.checkpoints, searches),
-          ExitCode::kCannotStart));
+    SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(
+        RefuseFoundCopies(*backup_.store, append.planned->plan, append.ledger, choice.checkpoints, searches),
+        ExitCode::kCannotStart));
     WarnOfUnnotedCopies(searches, results);
     co_return absl::OkStatus();
   }

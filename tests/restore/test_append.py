@@ -168,9 +168,10 @@ class RefusalTest(AppendTestCase):
         self.assertIn("--from-offset 0", self.append(expected=EXIT_CANNOT_START).stderr)
         self.assertIn("copy of a running mirror", self.append("--to-offset", 3, expected=EXIT_CANNOT_START).stderr)
         self.assertEqual(mirror.terminate(), EXIT_DONE)
-        self.assertIn("already has records", self.append("--to-offset", 3, expected=EXIT_CANNOT_START).stderr)
-        self.assertIn("may get records twice", self.append("--from-offset", 0, "--to-offset", 3).stderr)
-        self.assertEqual(self.values(), old([*range(20), *range(3)]))
+        self.assertIn("already has records", self.append("--from-offset", 0, "--to-offset", 3, expected=EXIT_CANNOT_START).stderr)
+        self.cluster.delete_records("orders", 0, 10)
+        self.append("--to-offset", 3)
+        self.assertEqual(self.values(), old([*range(10, 20), *range(3)]))
 
     def test_nothing_is_written_without_notes_or_with_damage(self):
         def refuse(call):

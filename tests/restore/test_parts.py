@@ -52,6 +52,27 @@ class RangeTest(AppendTestCase):
         self.restore(*flags, "--accept-gaps")
         self.assertEqual(self.values(topic="copy.orders"), old(range(10, 30)))
 
+    def back_up_three_tens(self):
+        """Each restore point has only its own ten records."""
+        for first in (0, 10, 20):
+            self.write(range(first, first + 10))
+            self.cluster.delete_records("orders", 0, first)
+            self.back_up()
+
+    def test_a_start_finds_a_deleted_topic_or_names_it(self):
+        self.back_up_three_tens()
+        self.cluster.delete("orders")
+        self.cluster.create("other")
+        self.write_new(topic="other")
+        self.back_up()
+        run = self.check(EXIT_DONE, "restore", self.backup, "--target", self.cluster.address, "--topic-prefix", "all.", "--from-time", "1h ago")
+        self.assertIn("topic orders was deleted", run.stderr)
+        self.assertEqual(self.check(EXIT_DONE, "consume", self.backup, "--topic", "orders", "--offset", "1h ago").stdout.splitlines(), old(range(30)))
+        self.kill_after_write(1, "--from-time", "1h ago")
+        self.back_up()
+        self.restore("--from-time", "1h ago")
+        self.assertEqual(self.values(), old(range(30)))
+
     def test_a_start_before_the_backup_is_named(self):
         self.write(range(30))
         self.cluster.delete_records("orders", 0, 10)

@@ -140,7 +140,9 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
   const auto is_wanted = [wanted = config.topic](const std::string& name) { return name == wanted; };
   SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenBackup(settings, is_wanted));
-  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const summary, backup.Require(at));
+  const bool reaches_back = at.empty() && (config.offset || config.start >= Timestamp{0});
+  SLIP_ASSIGN_OR_RETURN(const RestorePointSummary* const summary,
+                        reaches_back ? FindEndOfReach(backup, is_wanted) : backup.Require(at));
   SLIP_ASSIGN_OR_RETURN(PartitionRanges planned, FindConsumedPartitions(backup, *summary, config));
   SLIP_ASSIGN_OR_RETURN(const PartitionRanges chosen, ChooseConsumedRecords(backup, *summary, at, config, planned));
 

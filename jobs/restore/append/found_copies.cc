@@ -30,10 +30,10 @@ absl::Status RefuseFoundCopies(ObjectStore& store, const RestorePlan& plan, cons
       if (!refusal.ok() || record.offset >= part.to) return;
       const auto copy = search.samples.find(RecordFingerprint::Of(record));
       if (copy == search.samples.end()) return;
-      refusal = absl::FailedPreconditionError(absl::StrCat(
-          search.partition.ToString(), " already has records of this append: its offset ", copy->second.value,
-          " equals offset ", record.offset.value,
-          " of the backup. Choose a range without them; with both --from-offset and --to-offset it duplicates them"));
+      refusal = absl::FailedPreconditionError(
+          absl::StrCat(search.partition.ToString(), " already has records of this append: its offset ",
+                       copy->second.value, " equals offset ", record.offset.value,
+                       " of the backup. Choose a range without them, or restore under another name without --append"));
     }));
     return refusal;
   };

@@ -47,6 +47,12 @@ TEST_F(PlannedRestoreTest, ABegunRestoreKeepsItsRange) {
   EXPECT_EQ(PlannedRestore::Make(*backup_, request, events_, backup_->Choose(""), noted).value().ranges, noted);
 }
 
+TEST_F(PlannedRestoreTest, ALostEntryCostsOnlyItsOwnRestorePoint) {
+  for (int64_t hour = 3; hour < 70; ++hour) script_.AddRestorePoint(10 * hour);
+  ASSERT_EQ(script_.Open().store->Delete(NumberedName(kLogFolder, 1)), absl::OkStatus());
+  EXPECT_EQ(Plan({.from_offset = 0}).value().ranges.at(ScriptedBackup::Orders()).from, Offset{0});
+}
+
 TEST_F(PlannedRestoreTest, TheIndexGivesThePlansOfTheCatalog) {
   script_.Truncate();
   script_.AddRestorePoint(5);
