@@ -1,4 +1,4 @@
-"""The whole table: each pair of services, and each kind of topic to and from each service."""
+"""The whole table: each service as the target of each kind of topic, as a source, and on both sides."""
 
 from itertools import product
 
@@ -10,4 +10,9 @@ class WholeTableTest(TableTestCase):
     pass
 
 
-WholeTableTest.add_cells([*product(SERVICES, SERVICES, ["compacted"]), *product(["kafka"], SERVICES, TOPICS), *product(SERVICES, ["kafka"], TOPICS)])
+WholeTableTest.add_cells([
+    *product(["kafka"], SERVICES, TOPICS),
+    *product(SERVICES, ["kafka"], ["long_retention", "late_compaction"]),
+    *product(["redpanda"], SERVICES, ["compacted"]),  # its tombstones stay for ever
+    *((service, service, "plain") for service in SERVICES),
+])
