@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "log/deletion_settings.h"
@@ -21,6 +22,26 @@ CreatableTopic CreationOf(const RestoredTopic& topic, int16_t replicas) {
   creation.replication_factor = replicas;
   for (const auto& [name, value] : SettingsToCreateWith(topic)) creation.configs.push_back({name, value});
   return creation;
+}
+
+// A target that changes no setting later gets the source's retention at once, wherever it refuses an endless one.
+asio::awaitable<absl::Status> FitRetentionToFixedTarget(Admin& target, const std::vector<const RestoredTopic*>& topics,
+                                                        std::vector<CreatableTopic>& missing) {
+  SLIP_CO_ASSIGN_OR_RETURN(const bool changes, co_await target.Offers(ApiKey::kIncrementalAlterConfigs));
+  SLIP_CO_ASSIGN_OR_RETURN(const bool replaces, co_await target.Offers(ApiKey::kAlterConfigs));
+  if (changes || replaces) co_return absl::OkStatus();
+
+  SLIP_CO_ASSIGN_OR_RETURN(const auto trials,
+                           co_await CreateWithAcceptedSettings(target, missing, /*only_check=*/true));
+  for (const TopicCreation& trial : trials) {
+    if (trial.error != KafkaError::kNone) continue;
+    const RestoredTopic& topic = **std::ranges::find(topics, trial.topic.name, &RestoredTopic::target);
+    for (CreatableTopicConfig& setting : std::ranges::find(missing, topic.target, &CreatableTopic::name)->configs) {
+      const bool is_taken = std::ranges::count(trial.topic.configs, setting.name, &CreatableTopicConfig::name) > 0;
+      if (!is_taken && topic.retention.contains(setting.name)) setting.value = topic.retention.at(setting.name);
+    }
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace
@@ -106,6 +127,7 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
     missing.push_back(CreationOf(*topic, keeps_replicas ? topic->replicas : TopicEnsurer::kDefaultReplicas));
   }
   if (missing.empty()) co_return absl::OkStatus();
+  SLIP_CO_RETURN_IF_ERROR(co_await FitRetentionToFixedTarget(target_.admin(), topics, missing));
   SLIP_CO_ASSIGN_OR_RETURN(const auto creations, co_await ensurer_.EnsureTopics(std::move(missing)));
   absl::Status waits = absl::UnavailableError("the target does not show the new topics yet");
   for (const EnsuredTopic& each : creations) {

@@ -9,7 +9,7 @@ class SampleTest(TableTestCase):
 
 SampleTest.add_cells([
     ("event_hubs", "warpstream_without_producers", "compacted"),
-    ("warpstream_without_producers", "event_hubs", "plain"),
+    ("warpstream_without_producers", "event_hubs_premium_without_producers", "long_retention"),
     ("msk", "msk_express", "late_compaction"),
     ("confluent_cloud", "redpanda", "long_retention"),
     ("redpanda", "confluent_cloud", "compacted"),
