@@ -179,7 +179,7 @@ class RecordChooser {
     if (last != newest_)
       return absl::StrCat("they are in an earlier copy, which ends with --at '",
                           FormatPointInTime(backup_.history.restore_points[last].time), "'");
-    return request_.at.empty() ? "add --from-offset 0 to get them"
+    return request_.at.empty() ? "add --from-offset 0 to get them, or in consume an --offset"
                                : "a start without --at gets them; if the topic was created again, --append does";
   }
 

@@ -73,6 +73,15 @@ class RangeTest(AppendTestCase):
         self.restore("--from-time", "1h ago")
         self.assertEqual(self.values(), old(range(30)))
 
+    def test_consume_from_the_beginning_names_older_records(self):
+        self.write(range(30))
+        self.back_up()
+        self.cluster.delete_records("orders", 0, 10)
+        self.back_up()
+        run = self.check(EXIT_DONE, "consume", self.backup, "--topic", "orders", "--from-beginning")
+        self.assertEqual(run.stdout.splitlines(), old(range(10, 30)))
+        self.assertIn("10 records of this range only in earlier restore points", run.stderr)
+
     def test_a_start_before_the_backup_is_named(self):
         self.write(range(30))
         self.cluster.delete_records("orders", 0, 10)

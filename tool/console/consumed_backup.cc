@@ -53,9 +53,8 @@ absl::StatusOr<PartitionRanges> ChooseConsumedRecords(const OpenedBackup& backup
     request.from_offset = config.offset->value;
   } else if (config.start >= Timestamp{0}) {
     request.from_time = FormatPointInTime(config.start, absl::UTCTimeZone());
-  } else {
-    if (config.start == kLatestTimestamp)
-      for (auto& [name, range] : whole) range.from = range.to;
+  } else if (config.start == kLatestTimestamp) {
+    for (auto& [name, range] : whole) range.from = range.to;
     return whole;
   }
 
