@@ -59,7 +59,8 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
     {Cause::kEndLost, "end-lost", Verdict::kShort, "the copy has lost records that it had confirmed",
      "check the copy's disks and elections, then start the command again"},
     {Cause::kForeignRecords, "foreign-records", Verdict::kShort, "the copy has records that this job did not write",
-     kCopyAgain},
+     "if producers have moved there already, keep it; otherwise check what writes to it, and whether the two sides are "
+     "swapped; then make a new copy"},
     {Cause::kSourceLost, "source-lost", Verdict::kShort, "the copy has records that the source lacks",
      "check the source for an unclean election, and whether the two sides are swapped"},
     {Cause::kGap, "gap", Verdict::kShort, "the source deleted records before they were copied",
