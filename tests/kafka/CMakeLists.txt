@@ -52,7 +52,7 @@ slipstream_kafka_test(like_kafka_disks 4.4.0 150 test_like_kafka.FailingDiskTest
 set_tests_properties(kafka_like_kafka_disks PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" RESOURCE_LOCK disk)
 list(REMOVE_ITEM modules_left test_like_kafka)
 slipstream_kafka_test(join_rules 4.4.0 70)
-slipstream_kafka_test(link_topics 4.4.0 190 test_link_topics test_link_failback test_link_placement test_link_targets)
+slipstream_kafka_test(link_topics 4.4.0 190 test_link_topics test_link_failback test_link_guides test_link_placement test_link_targets)
 slipstream_kafka_test(mirror 4.4.0 130)
 slipstream_kafka_test(mirror_kills 4.4.0 90)
 slipstream_kafka_test(killed_brokers 4.4.0 60)

@@ -1,10 +1,11 @@
-"""The commands and files of a guide, as a test runs them: only addresses and paths are replaced."""
+"""Single commands and files of a guide, for tests that choose their own order. Only addresses and paths are replaced."""
 
 import re
 import shlex
 
+from tests.guides.pages import steps_of
 from tests.kafka.kafka_cluster import KAFKA
-from tests.support.program_runs import ROOT, program
+from tests.support.program_runs import program
 
 # The programs that a guide may call, and how they are run here.
 PROGRAMS = {
@@ -14,14 +15,12 @@ PROGRAMS = {
     "kafka-streams-application-reset": [KAFKA, "--version", "4.4.0", "run", "org.apache.kafka.tools.StreamsResetter"]}
 
 
-def code_blocks(guide):
-    text = (ROOT / "docs" / "guides" / guide).read_text()
-    return [re.sub(r"(?m)^ +", "", block).replace("\\\n", "") for block in re.findall(r"\n\n((?: {4,}.*\n)+)", text)]
+def files_of(guide):
+    return [step.text for step in steps_of(guide) if step.file is not None]
 
 
 def commands_of(guide):
-    """Returns all commands, in their order. In a block with `$`, the other lines are output."""
-    return [line for block in code_blocks(guide) for line in re.findall(r"(?m)^\$ (.*)", block) or block.splitlines()]
+    return [step.text for step in steps_of(guide) if step.file is None]
 
 
 def with_places(text, places):

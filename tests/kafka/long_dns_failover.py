@@ -7,7 +7,7 @@ import itertools
 import sys
 import time
 
-from tests.kafka.guides import code_blocks, with_places
+from tests.kafka.guides import files_of, with_places
 from tests.kafka.harness import LONG_SESSIONS
 from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.kafka.lasting_clients import LIBRARIES, HostName, LastingClients, installed_libraries
@@ -129,7 +129,7 @@ class DnsFailoverTest(ProgramTestCase):
         """Writes the file of broker 100."""
         places = {"west1:9093": f"127.0.0.1:{cluster.port}", "link1:9092": f"127.0.0.1:{free_port_range(1)}", "/data/link": self.directory / name}
         file = self.directory / f"{name}.properties"
-        file.write_text(with_places(code_blocks("migrate-a-cluster.md")[0], places))
+        file.write_text(with_places(files_of("migrate-a-cluster.md")[0], places))
         return file
 
     def create_topics(self, of_cases):

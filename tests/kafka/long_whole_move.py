@@ -6,7 +6,7 @@ import json
 import re
 import shlex
 
-from tests.kafka.guides import code_blocks, commands_of, shell_line, with_places
+from tests.kafka.guides import commands_of, files_of, shell_line, with_places
 from tests.kafka.harness import LONG_SESSIONS
 from tests.kafka.kafka_cluster import HERE, SHORT_LIVED_JVM, KafkaCluster, java_command, kafka_script
 from tests.kafka.links import RIGHTS
@@ -15,10 +15,10 @@ from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCa
 from tests.support.registries import Srfake, avro, clients_python
 
 GUIDE = "migrate-a-cluster.md"
-LINK_FILE, MIRROR_FILE = (block for block in code_blocks(GUIDE) if re.match(r"[\w.]+=", block))
+LINK_FILE, MIRROR_FILE = files_of(GUIDE)
 # A guide with one more command fails here. test_moves.py promotes in waves.
 (PLAN_LINK, LINK, TRY_PROMOTE, PROMOTE, VERIFY_LINK, _PROMOTE_WAVE,
- PLAN_MIRROR, MIRROR, STATUS, MIRROR_THE_REST, VERIFY_MIRROR) = (line for line in commands_of(GUIDE) if line.startswith("slipstream "))
+ PLAN_MIRROR, MIRROR, STATUS, MIRROR_THE_REST, VERIFY_MIRROR) = commands_of(GUIDE)
 TOOLS = {"kafka-acls": "org.apache.kafka.tools.AclCommand", "kafka-configs": "kafka.admin.ConfigCommand",
          "kafka-reassign-partitions": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"}
 AUTHORIZATION = [f"{name}={value}" for name, value in RIGHTS.items()]

@@ -10,7 +10,6 @@ from tests.kafka.kafka_cluster import kafka_script
 from tests.kafka.links import OURS, AuthorizedLinkTestCase, LinkTestCase
 from tests.support.api_keys import CREATE_PARTITIONS
 from tests.support.kafka_wire import WireClient, array, int8, int32, request, string
-from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, program, wait_until
 
 
@@ -36,19 +35,6 @@ class LinkTest(AuthorizedLinkTestCase):
         self.driver.produce("plain", 3000, size=200, first=6000)
         self.link(config, "plain")
         self.assert_copied("plain")
-
-    def test_a_backup_goes_into_a_cluster_with_its_offsets(self):
-        self.driver.create_topic("backup", [[1]] * 2)
-        self.driver.produce("backup", 1000, size=100)
-        self.driver.delete_records("backup", 0, 77)
-        self.catch_up(self.work / "backup", "backup")
-        address = f"127.0.0.1:{free_port_range(1)}"
-        self.lead("backup", listen=address)
-        link = self.link(self.config("restorer"), "backup", source=address)
-        wait_until(lambda: "backup" in self.target.driver.topics(), "the topic")
-        wait_until(lambda: self.target.driver.end_offsets("backup") == self.driver.end_offsets("backup"), "all records")
-        self.assertEqual(self.target.driver.start_offsets("backup"), [77, 0])
-        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
 
     def test_new_partitions_get_as_many_replicas_as_the_others(self):
         """Kafka refuses any other number."""
@@ -248,28 +234,6 @@ class PromoteTest(LinkTestCase):
         self.check(EXIT_DONE, *promote)
         self.assertEqual(self.target.driver.end_offsets("halved"), ends)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
-
-    def test_the_old_source_comes_back_as_the_target_of_a_mirror(self):
-        """It has records that were never copied, so no link can go on. The offsets tell where both clusters are alike last."""
-        self.driver.create_topic("returned", [[1]])
-        self.driver.produce("returned", 1000)
-        config = self.config("left")
-        link = self.link(config, "returned")
-        self.assert_copied("returned")
-        link.kill()
-        shutil.rmtree(self.work / "left")
-        self.driver.produce("returned", 7, first=1000)
-        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, "--without-source")
-        self.target.driver.produce("returned", 20, first=2000)
-        back = ("mirror", "--source", self.target.bootstrap, "--target", self.cluster.bootstrap, "--topic", "returned", "--until", "caught-up",
-                "--uncopied-dir", self.work / "uncopied")
-        self.assertIn("returned-0 has records from offset 1000 to 1006 that were never copied", self.check(EXIT_RUNTIME, *back).stderr)
-        self.assertIn("7 records of the target were never copied", self.check(EXIT_DONE, *back, "--start-at", "common-end").stderr)
-        log_dir = next((self.work / "uncopied").iterdir())
-        self.check(EXIT_DONE, "produce", "--bootstrap-server", self.target.bootstrap, "--from-log-dir", log_dir)
-        self.check(EXIT_DONE, *back)
-        self.assertEqual(self.target.driver.end_offsets("returned"), [1027])
-        self.assertEqual(self.driver.end_offsets("returned"), [1034])  # the 7 records are there twice
 
     def test_waits_for_a_partition_and_a_topic_that_are_new(self):
         self.driver.create_topic("late-grown", [[1]])

@@ -3,7 +3,7 @@
 import re
 import shlex
 
-from tests.kafka.guides import code_blocks, commands_of, shell_line, with_places
+from tests.kafka.guides import commands_of, files_of, shell_line, with_places
 from tests.kafka.harness import write_config
 from tests.kafka.links import DAY_MS, OURS, TopicsTestCase
 from tests.support.client import Client
@@ -11,7 +11,7 @@ from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 
 GUIDE = "roll-back-a-wave.md"
-PROPERTIES = code_blocks("migrate-a-cluster.md")[0].replace("node.id=100", "node.id=101").replace("west", "east")
+PROPERTIES = files_of("migrate-a-cluster.md")[0].replace("node.id=100", "node.id=101").replace("west", "east")
 # A guide with one more command fails here, until the test runs that too.
 LINK_BACK, PROMOTE, VERIFY, DELETE = commands_of(GUIDE)
 

@@ -8,7 +8,7 @@ import signal
 import time
 
 from tests.kafka.applications import PATIENCE_SECONDS, Applications
-from tests.kafka.guides import code_blocks, shell_line, with_places
+from tests.kafka.guides import files_of, shell_line, with_places
 from tests.kafka.harness import LONG_SESSIONS
 from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, kafka_script
 from tests.kafka.moves import (
@@ -34,7 +34,7 @@ from tests.kafka.moves import (
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 
-LINK_PROPERTIES = code_blocks("migrate-a-cluster.md")[0]
+LINK_PROPERTIES = files_of("migrate-a-cluster.md")[0]
 
 DAY_MS = 86_400_000
 BOTH = ("log.cleaner.backoff.ms=200", "log.cleaner.dedupe.buffer.size=4194304")
