@@ -1,6 +1,7 @@
 #include "backup/topic_restore_points.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "backup/topic_history.h"
 #include "log/status.h"
@@ -16,19 +17,30 @@ size_t StepBackFrom(size_t end, size_t step) {
   return step > kUnalignedStepMax ? next - next % step : next;
 }
 
+// Returns true if a lost entry had the only mark of a partition. A topic that seems absent may then have existed.
+bool HasLostMarks(const RestorePoint& restore_point) {
+  const auto is_counted = [](const auto& mark) { return !IsInternalTopic(mark.first.topic); };
+  return std::cmp_less(std::ranges::count_if(restore_point.marks, is_counted), restore_point.summary.partitions);
+}
+
 }  // namespace
 
 bool KnowsRecordsOf(const TopicAtRestorePoint& newer, const TopicAtRestorePoint& older) {
+  const bool has_same_id = newer.described.id == older.described.id;
   const auto is_known = [&](const auto& each) {
     const auto found = newer.marks.find(each.first);
     if (found == newer.marks.end()) return false;
+    // After a lost entry the description may be missing or outdated.
+    if (!has_same_id && !each.second.end_is_unknown) return false;
+
     const Lineage& lineage = each.second.lineage;
     const BranchId oldest = lineage.ancestors.empty() ? lineage.branch : lineage.ancestors.front().branch;
     // Without ids only the branches tell two topics of one name apart.
-    const bool has_them_itself = !newer.described.id.IsZero() && found->second.start <= each.second.start;
+    const bool has_them_itself =
+        has_same_id && !newer.described.id.IsZero() && found->second.start <= each.second.start;
     return has_them_itself || found->second.lineage.EndOf(oldest) >= Offset{0};
   };
-  return newer.described.id == older.described.id && std::ranges::all_of(older.marks, is_known);
+  return std::ranges::all_of(older.marks, is_known);
 }
 
 absl::StatusOr<const TopicAtRestorePoint*> TopicRestorePoints::At(const std::string& topic, size_t restore_point) {
@@ -43,9 +55,14 @@ absl::StatusOr<const TopicAtRestorePoint*> TopicRestorePoints::At(const std::str
         of_topic->second.described = whole->source.topics.at(name.topic);
       of_topic->second.marks[name.partition] = mark;
     }
+    if (HasLostMarks(*whole))
+      for (const std::string& name : topics_) topics.try_emplace(name);
   }
   const auto found = read_.at(restore_point).find(topic);
-  return found == read_.at(restore_point).end() ? nullptr : &found->second;
+  if (found == read_.at(restore_point).end()) return nullptr;
+  if (found->second.marks.empty())
+    return absl::DataLossError("the catalog has lost an entry that may describe topic " + topic);
+  return &found->second;
 }
 
 // Goes back in steps that double until a restore point passes,
@@ -79,7 +96,7 @@ TopicRestorePoints::Found TopicRestorePoints::FindLastWith(const std::string& to
 TopicRestorePoints::Found TopicRestorePoints::FindBeforeLife(const std::string& topic, size_t restore_point) {
   SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const life, At(topic, restore_point));
   return FindLast(topic, restore_point, [life](const TopicAtRestorePoint* then) {
-    return then == nullptr || then->described.id != life->described.id;
+    return then == nullptr || (then->described.id != life->described.id && !KnowsRecordsOf(*life, *then));
   });
 }
 

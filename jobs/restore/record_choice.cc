@@ -27,8 +27,6 @@ struct ReachedTopic {
   absl::Status damage;  // why restore points before `first` may be in reach too
 };
 
-bool LacksDescription(const TopicAtRestorePoint* then) { return then != nullptr && then->described.partitions == 0; }
-
 class RecordChooser {
  public:
   RecordChooser(const OpenedBackup& backup, const RestorePointSummary& summary, const RestoreRequest& request,
@@ -83,9 +81,7 @@ class RecordChooser {
     if (std::ranges::none_of(topic.stored, [this](const auto& each) { return MayBeginBelow(each.second.from); }))
       return absl::OkStatus();
 
-    absl::StatusOr<size_t> first = restore_points_.FindFirstInReach(name, newest_, newest_);
-    if (first.ok() && *first > 0 && LacksDescription(restore_points_.At(name, *first - 1).value_or(nullptr)))
-      first = absl::DataLossError("the catalog has lost the entry that describes it");
+    const absl::StatusOr<size_t> first = restore_points_.FindFirstInReach(name, newest_, newest_);
     if (!absl::IsDataLoss(first.status())) SLIP_RETURN_IF_ERROR(first.status());
     topic.first = first.ok() ? *first : FindReadableInReach(name, *topic.newest);
     SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const oldest, restore_points_.At(name, topic.first));
@@ -96,12 +92,11 @@ class RecordChooser {
 
   // Bisects a damaged catalog for an old restore point that can be read, and whose records `newest` knows.
   size_t FindReadableInReach(const std::string& name, const TopicAtRestorePoint& newest) {
-    const TopicAtRestorePoint without_id{{}, newest.marks};
     size_t found = newest_;
     for (size_t low = 0; low < found;) {
       const size_t middle = low + (found - low) / 2;
       const TopicAtRestorePoint* const then = restore_points_.At(name, middle).value_or(nullptr);
-      if (then != nullptr && KnowsRecordsOf(LacksDescription(then) ? without_id : newest, *then))
+      if (then != nullptr && KnowsRecordsOf(newest, *then))
         found = middle;
       else
         low = middle + 1;
