@@ -50,11 +50,11 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
 
   const absl::StatusOr<bool> changed = co_await CreateMissing(missing, topics);
   if (!absl::IsUnimplemented(changed.status())) co_return changed;
-  // A cluster lacks a request. The topics that the target has are still copied.
+  // A cluster lacks a request, until it is upgraded. The topics that the target has are still copied.
   for (const std::string& from : missing)
     ReportOnce(topics.at(from),
-               absl::FailedPreconditionError(absl::StrCat("topic ", topics.at(from), " is not created at the target: ",
-                                                          changed.status().message(), "; create it there yourself")));
+               absl::UnavailableError(absl::StrCat("topic ", topics.at(from), " is not created at the target: ",
+                                                   changed.status().message(), "; create it there yourself")));
   co_return false;
 }
 

@@ -124,8 +124,9 @@ class LackingRequestsTest(MoveTestCase):
         self.source.create("there")
         self.target.create("there")
         self.source.produce("there", 0, range(10))
-        self.assertIn("topic orders is not created at the target", self.mirror(expected=EXIT_RUNTIME).stderr)
-        self.assertEqual(self.target.offset("there", 0), 10)
+        run = self.run_mirror()
+        run.wait_for_output("topic orders is not created at the target")
+        self.wait_while_running(run, lambda: self.target.offset("there", 0) == 10, "the records", 0.05)
 
     def test_a_source_without_describe_configs_fails_the_plan(self):
         self.source.proxy.lacks = {DESCRIBE_CONFIGS}
