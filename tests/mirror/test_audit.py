@@ -343,4 +343,4 @@ class StoredNotesTest(AuditTestCase):
         found = self.gate(EXIT_DONE)
         for words in "retention.ms=1000", "past its retention", "before the start of the copy":
             self.assertIn(words, found)
-        self.assertEqual(fetches, [])
+        self.assertEqual(len(fetches), 1, "only the sample that looks for schema ids")

@@ -82,7 +82,8 @@ TEST(MirrorProperties, EachClusterHasItsOwnSecurity) {
   EXPECT_EQ(source.protocol, SecurityProtocol::kSaslPlaintext);
   EXPECT_EQ(source.sasl.username, "reader");
   EXPECT_EQ(source.sasl.password, Secret("hidden"));
-  EXPECT_EQ(read.flows[0].config.target.client.security, SecurityConfig());
+  EXPECT_EQ(read.flows[0].config.target.client.security,
+            SecurityConfig{.written_in = "the --config file, with 'west.' before it"});
   EXPECT_THAT(FlowErrorOf(absl::StrCat(kTwoClusters, "east->west.enabled = true\nwest.security.protocol = SASL_SSL\n")),
               HasSubstr("mm2.properties: cluster west: sasl.mechanism is missing"));
 }
