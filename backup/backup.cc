@@ -316,9 +316,6 @@ asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
   const absl::Status damage =
       config_.accepts_gaps ? absl::OkStatus() : parts_->scrub.CheckNothingIsNew(store_.location());
   result.Update(Annotate(damage, "the newest restore point is intact, but this run has found new damage"));
-  if (damage.ok() && parts_->scrub.spoiled_restore_points() > 0)
-    Notice({.severity = NoticeSeverity::kWarning,
-            .text = "older restore points are still damaged; `slipstream backup list` shows them"});
   caught_up_ = result.ok();
   co_return result;
 }
