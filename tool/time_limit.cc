@@ -9,7 +9,7 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kNamedMax = 3;
+constexpr size_t kLaggingNamedMax = 3;
 
 absl::StatusOr<std::chrono::milliseconds> ParseTimeout(const std::string& text) {
   return ParseDuration(text, std::chrono::seconds(1));
@@ -35,12 +35,12 @@ absl::Status NotCaughtUp(const std::string& timeout, std::vector<LaggingPartitio
   });
   std::string text = absl::StrCat("not caught up within ", timeout);
   if (lagging.empty()) absl::StrAppend(&text, ": no partition is copied yet");
-  for (size_t i = 0; i < std::min(lagging.size(), kNamedMax); ++i) {
+  for (size_t i = 0; i < std::min(lagging.size(), kLaggingNamedMax); ++i) {
     const LaggingPartition& each = lagging[i];
     absl::StrAppend(&text, i == 0 ? ": " : ", ", each.name, " ",
                     each.lag ? absl::StrCat("lags by ", *each.lag, " offsets") : absl::StrCat("is ", each.state));
   }
-  if (lagging.size() > kNamedMax) absl::StrAppend(&text, " and ", lagging.size() - kNamedMax, " more");
+  if (lagging.size() > kLaggingNamedMax) absl::StrAppend(&text, " and ", lagging.size() - kLaggingNamedMax, " more");
   return absl::DeadlineExceededError(text);
 }
 
