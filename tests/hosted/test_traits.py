@@ -124,7 +124,8 @@ class LackingRequestsTest(MoveTestCase):
         self.source.create("there")
         self.target.create("there")
         self.source.produce("there", 0, range(10))
-        run = self.run_mirror()
+        run = self.start(*self.mirror_args())
+        self.addCleanup(run.kill)
         run.wait_for_output("topic orders is not created at the target")
         self.wait_while_running(run, lambda: self.target.offset("there", 0) == 10, "the records", 0.05)
 
