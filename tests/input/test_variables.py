@@ -50,7 +50,7 @@ class VariablesTest(WithLeadersTestCase):
                     names.update(re.findall(r"\bSLIPSTREAM_([A-Z_0-9]+)", path.read_text(errors="replace")))
         for header in (ROOT / "include").rglob("*.h"):  # the constants of the C interface are no variables
             names.difference_update(re.findall(r"\bSLIPSTREAM_([A-Z_0-9]+)", header.read_text()))
-        names -= {"COPY_THREADS", "KEY_FILE", "LOG_LEVEL", "MIRROR_GROUP_ID", "TOPICS_EXCLUDE"}  # settings, which tests give to the program on purpose
+        names -= {"COPY_THREADS", "KEY_FILE", "LOG_LEVEL", "MIRROR_GROUP_ID", "TOPICS_EXCLUDE"}  # settings that tests use on purpose
         self.assertLessEqual({"KEEP", "CELLS", "KAFKA_VERSION"}, names)
         for command in COMMANDS:
             run = self.check(EXIT_DONE, "config", command, **variables(**dict.fromkeys(names, "1d")))
