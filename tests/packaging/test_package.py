@@ -60,6 +60,7 @@ class PackageTest(ProgramTestCase):
         for line, words in {"fol": "follow", "mirror --source-c": "--source-config", "follow --format ": "human json",
                             "mirror --on-gap ": "continue stop", "follow --property gap": "gap.policy=", "config fol": "follow",
                             "config follow --property gap": "gap.policy=", "backup key add east --new": "--new-key-file",
+                            "mirror --sou": "--source --source-config --source-registry",
                             "follow --config only": "only.properties"}.items():
             for shell in SHELLS:
                 with self.subTest(shell=shell, line=line):
