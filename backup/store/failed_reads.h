@@ -5,7 +5,7 @@
 
 namespace slipstream {
 
-// Returns true if the store works, but cannot deliver this object. The caller goes on with the other objects.
+// Returns true if the store works, but cannot deliver this object. The caller continues with the others.
 inline bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
 
 // Returns true if the object must first be retrieved from the store's archive. Archived records are not lost. Any other

@@ -27,8 +27,8 @@ bool NamesMirrorFile(const VerifyFlags& flags);
 // REQUIRES: NamesMirrorFile.
 absl::StatusOr<std::list<VerifiedFlow>> ReadVerifiedFlows(const VerifyFlags& flags);
 
-// Returns true if a flow has nothing to copy while another one has, as the way back from a standby. A name that no
-// flow's source has may be a typo, so that flow is not idle.
+// Returns true if this flow has nothing to copy while another flow copies. The reverse flow of a standby is an example.
+// A flow is not idle if it names a topic that no source has, because that name may be a typo.
 bool IsIdleAmongFlows(const AuditFacts& flow, const std::vector<GateFacts>& all);
 
 }  // namespace slipstream
