@@ -12,7 +12,7 @@
 
 namespace slipstream {
 
-inline constexpr char kRegistryUserInfo[] = "basic.auth.user.info", kRegistryToken[] = "bearer.auth.token";
+inline constexpr absl::string_view kRegistryUserInfo = "basic.auth.user.info", kRegistryToken = "bearer.auth.token";
 inline constexpr std::array kRegistryLoginSettings = std::to_array<absl::string_view>(
     {kRegistryUserInfo, kRegistryToken, "schema.registry.ssl.truststore.location",
      "schema.registry.ssl.truststore.password", "schema.registry.ssl.keystore.location",
