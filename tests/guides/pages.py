@@ -1,15 +1,20 @@
 """Reads the commands and files out of a page of the manual."""
 
 import re
+from itertools import starmap
 from typing import NamedTuple
 
 from tests.support.program_runs import ROOT
 
-PARTS = re.compile(r"""^```(?s:.*?)^```
+PARTS = re.compile(r"""^```(?P<language>\w*)(?s:.*?)^```
                      | ^\#\#[ ](?P<section>.*)
                      | (?<=\n\n)(?P<block>(?:[ ]{4,}.*\n(?:\n(?=[ ]{4}))?)+)
                      | (?<=\|[ ])`(?P<cell>slipstream[ ][^`]+)`(?=[ ]\|)
                      | `(?P<file>[\w/-]+\.properties)`""", re.MULTILINE | re.VERBOSE)
+SETTING = re.compile(r"[a-z][\w.>-]* ?=")  # east->west.topics =
+FIGURE = re.compile(r"[\d/]|^([kMG]?B|s)\W?$")  # 1.9, MB, /data/copy
+PLURAL = re.compile(r"(?<=\w{3})(e?s)?\b")  # the end of batch or batches
+ALL_OF_THEM = re.compile(r"(\d+)/\1")  # 2/2
 
 
 class Step(NamedTuple):
@@ -20,11 +25,12 @@ class Step(NamedTuple):
 
 
 def steps_in(markdown):
-    """A step is a line of an indented block, a block of settings, or a table's cell with a command.
+    """Yields each line of an indented block, each block of settings, and each table's cell with a command.
 
     In a block with `$`, the other lines are output."""
     section = file = ""
     for part in PARTS.finditer(markdown):
+        assert part["language"] in (None, "cpp"), f"indent this block, so that it is run:\n{part[0]}"
         if part["section"]:
             section, file = part["section"], ""
         elif part["file"]:
@@ -38,7 +44,7 @@ def steps_in(markdown):
 def _steps_of_block(block, section, file):
     indent = len(block) - len(block.lstrip())
     block = re.sub(r"\\\n *", "", re.sub(rf"(?m)^ {{{indent}}}", "", block))
-    if re.match(r"[a-z][\w.>-]* ?=", block):
+    if SETTING.match(block):
         return [Step(section, block, file=file)]
     if not block.startswith("$ "):
         return [Step(section, line) for line in block.splitlines() if line]
@@ -47,16 +53,22 @@ def _steps_of_block(block, section, file):
 
 
 def steps_of(page):
-    """`page` is the name of a guide, or a path from the repository's root."""
+    """Returns the steps of a guide, or of the page with this path from the repository's root."""
     guide = ROOT / "docs" / "guides" / page
     return list(steps_in((guide if guide.exists() else ROOT / page).read_text()))
 
 
 def lines_missing(shown, output):
-    """Returns the shown lines that the output lacks. Words with a digit, paths, units and plurals may differ, and `...` stands for any text."""
-    def pattern(word):
-        if re.search(r"[\d/]|^([kMG]?B|s)\W?$", word):
-            return r"\S+"
-        return re.sub(r"(?<=\w{3})(e?s)?\b", "e?s?", re.escape(word)).replace(r"\.\.\.", ".*")
+    """Returns the shown lines that the output lacks. Figures, paths, units and plurals may differ, and `...` stands for any text.
 
-    return [line for line in shown if not re.search(r"(?<!\S)" + " +".join(map(pattern, line.split())), output)]
+    But "lag 0" and "2/2" say that a copy has caught up, so 0 must be 0, and both halves must be equal."""
+    def pattern(number, word):
+        if word.rstrip(",") == "0":
+            return rf"{word}(?!\S)"
+        if ALL_OF_THEM.fullmatch(word):
+            return rf"(?P<all{number}>[1-9]\d*)/(?P=all{number})"
+        if FIGURE.search(word):
+            return r"\S+"
+        return PLURAL.sub("e?s?", re.escape(word)).replace(r"\.\.\.", ".*")
+
+    return [line for line in shown if not re.search(r"(?<!\S)" + " +".join(starmap(pattern, enumerate(line.split()))), output)]

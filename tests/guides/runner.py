@@ -13,16 +13,16 @@ from tests.support.notify_socket import NotifySocket
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, ROOT, program, wait_until
 
-PLACES = r"(?P<address>\b[\w.-]+:\d{4}\b)|(?<=[ ='])(?P<path>/[\w/.-]+)"
+PLACES = r"""(?P<address>\b(?:[a-z][\w.-]*|[\d.]{7,}):\d{2,5}\b|(?:(?<=http://)|(?<=https://))[\w.-]+)|(?<=[ ='">])(?P<path>/[\w/.-]+)"""
 SYSTEM_PROGRAMS = {"install", "mv", "printf", "rm", "sh", "umask"}
 UNIT = (ROOT / "packaging" / "slipstream.service.in").read_text()
-SECONDS = 180  # only ends a hang
+TIMEOUT_SECONDS = 180  # only ends a hang
 
 
 class Machine:
     """The user's machine: a directory as its root, a shell, and services. Everything ends with the test.
 
-    `names` says what stands for a text of the pages, such as an address. Ports of 127.0.0.1 and paths need no entry.
+    `names` maps texts of the pages, such as addresses, to the test's values. Ports of 127.0.0.1 and paths need no entry.
     Any other address without one is an error, so that no command reaches a server that the test has not started."""
 
     def __init__(self, test, names):
@@ -63,24 +63,25 @@ class Machine:
         if name == "install":
             command = re.sub(r" -[og] \w+", "", command)  # the test has only one user
 
-        line = ("" if name in SYSTEM_PROGRAMS else "exec ") + self.localize(command)
+        is_alone = name not in SYSTEM_PROGRAMS and not re.search(r"&&|\|\||; ", command)
+        line = ("exec " if is_alone else "") + self.localize(command)  # so that the program gets the signals
         run = self.test.start("-ec", line, command="sh", prefix=("env", "-C", self.path(""), *self._environment(), *prefix))
         self.test.addCleanup(run.kill)
         return run
 
     def run(self, command, expected=EXIT_DONE):
         run = self.start(command)
-        self.test.assertEqual(run.wait(SECONDS), expected, str(run))
+        self.test.assertEqual(run.wait(TIMEOUT_SECONDS), expected, str(run))
         return run
 
     def stop(self, *runs):
         for run in runs:
-            self.test.assertEqual(run.terminate(SECONDS), EXIT_DONE, str(run))
+            self.test.assertEqual(run.terminate(TIMEOUT_SECONDS), EXIT_DONE, str(run))
 
     def systemctl(self, command):
         """Runs the command line of the packaged unit, and waits until the service reports its start."""
-        action, kind, name = re.match(r"systemctl (enable --now|restart|stop) slipstream-(\w+)@(\S+)", command).groups()
-        if action != "enable --now":
+        action, kind, name = re.match(r"systemctl (enable --now|start|restart|stop) slipstream-(\w+)@(\S+)", command).groups()
+        if action in ("restart", "stop"):
             self.stop(self.services.pop(name))
         if action == "stop":
             return
@@ -112,41 +113,47 @@ class Reader:
 
     def __init__(self, machine, page, steps):
         self._machine, self._page, self._steps = machine, page, steps
+        self._started = []  # each run in the background, and the exit code with which it may end
 
     def up_to(self, words):
-        """Returns the step's text, and leaves the step for later."""
+        """Takes the earlier steps, and returns this one's text."""
         assert any(words in step.text for step in self._steps), f"{self._page} has no further step with '{words}'"
         while words not in self._steps[0].text:
             self._take(self._steps.pop(0))
         return self._steps[0].text
 
     def run(self, words, expected=EXIT_DONE, **changes):
-        """`changes` replace fields of the Step."""
+        """Takes the step, with `changes` to its fields."""
         return self._take(self._next(words)._replace(**changes), expected)
 
-    def start(self, words):
+    def start(self, words, expected=EXIT_DONE):
         """Starts a command that keeps running, and waits for the output that the page shows."""
-        return self._start(self._next(words))
+        return self._start(self._next(words), expected)
 
     def skip(self, words, reason):
-        self._list(self._next(words), reason)
+        self._report_skip(self._next(words), reason)
 
     def skip_section(self, section, reason):
         skipped = [step for step in self._steps if step.section == section]
         assert skipped, f"{self._page} has no further step in '{section}'"
         for step in skipped:
             self._steps.remove(step)
-            self._list(step, reason)
+            self._report_skip(step, reason)
 
     def finish(self):
         while self._steps:
             self._take(self._steps.pop(0))
 
+        for run, expected in self._started:
+            assert run.running or run.wait() == expected, f"a command of {self._page} has failed in the background: {run}"
+        for service in self._machine.services.values():
+            assert service.running, f"a service has ended: {service}"
+
     def _next(self, words):
         self.up_to(words)
         return self._steps.pop(0)
 
-    def _list(self, step, reason):
+    def _report_skip(self, step, reason):
         print(f"\n  {self._page} skips `{step.file or step.text.partition('   ')[0]}`: {reason}", end=" ", file=sys.stderr)
 
     def _take(self, step, expected=EXIT_DONE):
@@ -159,32 +166,33 @@ class Reader:
         elif step.text.startswith("kill %"):
             machine.stop(*(machine.jobs[int(number) - 1] for number in re.findall(r"%(\d)", step.text)))
         elif step.text.endswith(" &"):
-            machine.jobs.append(self._start(step))
+            machine.jobs.append(self._start(step, expected))
         elif step.text.startswith("slipstream status "):
-            self._watch(step)
+            self._watch(step, expected)
         else:
             run = machine.run(step.text, expected)
             assert not lines_missing(step.shown, run.output), self._difference(step, run)
             return run
         return None
 
-    def _start(self, step):
+    def _start(self, step, expected):
         run = self._machine.start(step.text.removesuffix(" &"))
+        self._started.append((run, expected))
         if step.text.startswith("slipstream lead "):
-            run.wait_for_output("listening on", SECONDS)
-        wait_until(lambda: not run.running or not lines_missing(step.shown, run.output), lambda: self._difference(step, run), SECONDS)
+            run.wait_for_output("listening on", TIMEOUT_SECONDS)
+        wait_until(lambda: not run.running or not lines_missing(step.shown, run.output), lambda: self._difference(step, run), TIMEOUT_SECONDS)
         assert not lines_missing(step.shown, run.output), self._difference(step, run)
         return run
 
-    def _watch(self, step):
+    def _watch(self, step, expected):
         """Repeats `status` until the process has got as far as the page shows."""
         runs = []
 
         def is_as_shown():
             runs.append(self._machine.start(step.text))
-            return runs[-1].wait(SECONDS) == EXIT_DONE and not lines_missing(step.shown, runs[-1].output)
+            return runs[-1].wait(TIMEOUT_SECONDS) == expected and not lines_missing(step.shown, runs[-1].output)
 
-        wait_until(is_as_shown, lambda: self._difference(step, runs[-1]), SECONDS, step=0.5)
+        wait_until(is_as_shown, lambda: self._difference(step, runs[-1]), TIMEOUT_SECONDS, step=0.5)
 
     def _difference(self, step, run):
         return f"{self._page} shows {lines_missing(step.shown, run.output)} for {run}"

@@ -4,7 +4,7 @@ import re
 
 from tests.backup.archive_store import ArchiveStore
 from tests.guides.runner import Machine
-from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DIVERGENCE, ProgramTestCase, wait_until
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DIVERGENCE, EXIT_RUNTIME, ProgramTestCase, wait_until
 from tests.support.registries import Srfake, avro
 
 UNCOPIED = "late", "later"
@@ -44,13 +44,21 @@ class GuidesTest(ProgramTestCase):
         self.addCleanup(west.close)
         east.register("orders-value", avro("Order", "cents"))
         self.machine.names |= {"http://east1:8081": east.url, "http://west1:8081": west.url}
-        return west
+        return east, west
+
+    def reverse_service(self, source_registry, target_registry):
+        swaps = {"east->west": "west->east", source_registry.url: target_registry.url}
+        swaps |= {new: old for old, new in swaps.items()}
+        file = self.machine.path("/etc/slipstream/east-west.properties")
+        file.write_text(re.sub("|".join(swaps), lambda old: swaps[old[0]], file.read_text()))
+        source_registry.set_mode("READWRITE")
+        target_registry.set_mode("IMPORT")
 
     def stop_when_caught_up(self, run):
         run.wait_for_output(r"\b([1-9]\d*)/\1 partitions caught up|newest restore point \d")
         self.machine.stop(run)
 
-    def test_readme(self):
+    def test_the_readme_copies_mirrors_and_backs_up(self):
         self.add_bucket()
         with self.machine.follow("README.md") as guide:
             guide.skip_section("", "builds the program, see tests/scripts/test_demo.py")
@@ -62,18 +70,22 @@ class GuidesTest(ProgramTestCase):
             self.stop_when_caught_up(guide.start("backup"))
             guide.skip("join", "needs Kafka, see tests/kafka/test_join.py")
         self.assertEqual(values(self.west), self.orders)
+        self.machine.run("slipstream verify kafka://broker1:9092/orders /data/copy")
+        self.assertIn(" 200 records", self.machine.run("slipstream restore s3://bucket/east --check").stdout)
 
-    def test_quick_start(self):
+    def test_the_quick_start_reads_its_records(self):
         with self.machine.follow("docs/quick-start.md") as guide:
             for words in "scripts/build", "export PATH":
                 guide.skip(words, "the program is built")
             self.assertEqual(guide.run("consume").stdout, "order 1\norder 2\norder 3\n")
 
-    def test_copy_to_files(self):
+    def test_a_copy_in_files_has_each_record(self):
         with self.machine.follow("copy-to-files.md") as guide:
             guide.start("slipstream lead")
             self.assertCountEqual(guide.run("consume").stdout.splitlines(), self.orders[0] + self.orders[1])
             guide.skip_section("Give the copy to a broker that lost its disk", "needs Kafka, see tests/kafka/test_hand_over.py")
+        self.stop_when_caught_up(self.machine.services["orders"])
+        self.machine.run("slipstream verify kafka://broker1:9092/orders /var/lib/slipstream/orders")
 
     def test_mirror_standby_failover_and_failback(self):
         east, west, machine = self.east, self.west, self.machine
@@ -83,12 +95,12 @@ class GuidesTest(ProgramTestCase):
         east.commit("connect-archive", "orders", 0, 70)
         wait_until(lambda: west.group_offsets("connect-archive") == {("orders", 0): 70}, "the group of a sink in the west")
 
-        registry = self.add_registries()
+        east_registry, west_registry = self.add_registries()
         machine.names |= {"replication.factor=3": "replication.factor=1", "min.insync.replicas=2": "min.insync.replicas=1"}
         with machine.follow("keep-a-standby.md") as guide:
             guide.run("replication.factor", file="/etc/slipstream/east-west.properties")
             machine.systemctl("systemctl restart slipstream-mirror@east-west")
-            wait_until(registry.versions, "the schema in the west")
+            wait_until(west_registry.versions, "the schema in the west")
             guide.skip_section("With a link", LINK)
 
             with machine.follow("fail-over.md", "With a mirror", "With a link") as failover:
@@ -99,19 +111,28 @@ class GuidesTest(ProgramTestCase):
 
         for partition in 0, 1:
             west.put("orders", partition, [("key", "after the failover")])
-        with machine.follow("fail-over.md", "Fail back") as guide:
-            guide.start("mirror").terminate()
+        west_registry.set_mode("READWRITE")
+        west_registry.register("stock-value", avro("Stock", "shelf"))
+
+        with machine.follow("fail-over.md", "Fail back", "Move the clients back") as guide:
+            guide.start("mirror", EXIT_RUNTIME).terminate()
             back = guide.start("common-end")
             back.wait_for_output("2/2 partitions caught up")
             machine.names[guide.up_to("produce").split()[-1]] = next(machine.path("uncopied").iterdir())
-        machine.stop(back)
-        machine.run("slipstream mirror --source west1:9092 --target east1:9092 --topic 'orders.*' --group '.*' --until caught-up")
-        machine.run("slipstream verify --complete --source west1:9092 --target east1:9092 --topic 'orders.*'")
+            guide.run("produce")
+            machine.stop(back)
+            self.reverse_service(west_registry, east_registry)
+            guide.run("verify")
+            self.reverse_service(east_registry, west_registry)
+
+        self.assertEqual(east_registry.versions(), west_registry.versions())
         self.assertEqual(values(west), [[*old, "after the failover", *UNCOPIED] for old in self.orders])
         self.assertEqual(values(east), [[*old, *UNCOPIED, "after the failover", *UNCOPIED] for old in self.orders])
+        east.put("orders", 0, [("key", "back in the east")])
+        wait_until(lambda: values(west)[0] == [*self.orders[0], "after the failover", *UNCOPIED, "back in the east"], "only the new record")
 
     def test_migrate_a_cluster(self):
-        registry = self.add_registries()
+        _, registry = self.add_registries()
         with self.machine.follow("migrate-a-cluster.md") as guide:
             guide.skip_section("With a link", "needs Kafka, see tests/kafka/long_whole_move.py and test_moves.py")
             mirror = guide.start("slipstream mirror")
@@ -143,7 +164,7 @@ class GuidesTest(ProgramTestCase):
         machine.stop(machine.services["east"])
         machine.run("slipstream backup list s3://bucket/east-encrypted --key-file east.key", EXIT_AUTHENTICATION)
 
-    def test_restore(self):
+    def test_a_restore_brings_back_each_record(self):
         def back_up():
             run = machine.run("slipstream backup --bootstrap-server broker1:9092 --to /backups/east --until caught-up")
             return re.search("newest restore point: (.*)", run.stdout)[1]

@@ -11,7 +11,7 @@ from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 
 GUIDE = "roll-back-a-wave.md"
-PROPERTIES = files_of("migrate-a-cluster.md")[0].replace("node.id=100", "node.id=101").replace("west", "east")
+PROPERTIES = files_of(GUIDE)[0]
 # A guide with one more command fails here, until the test runs that too.
 LINK_BACK, PROMOTE, VERIFY, DELETE = commands_of(GUIDE)
 
@@ -33,7 +33,7 @@ class FailbackTest(TopicsTestCase):
         """`shop` has moved and stays in the west. `stock` has not moved."""
         east, west = self.cluster, self.target
         self.places = {"east1:9092": east.bootstrap, "east1:9093": f"127.0.0.1:{east.port}", "west1:9092": west.bootstrap,
-                       "link1:9092": f"127.0.0.1:{free_port_range(1)}", "/data/link": self.work / "back"}
+                       "link2:9092": f"127.0.0.1:{free_port_range(1)}", "/data/back": self.work / "back"}
         for topic in "billing", "shop", "stock":
             east.driver.create_topic(topic, [[1]], retention_ms=90 * DAY_MS)
         east.driver.produce("billing", 100)

@@ -42,6 +42,7 @@ class LinkGuidesTest(TopicsTestCase):
             self.wait_until_caught_up(saving, 1)
             self.assertIn("7 records of the target were never copied", saving.stderr)
             machine.names[guide.up_to("produce").split()[-1]] = next(machine.path("uncopied").iterdir())
+            guide.skip("systemctl start", "this link has no service")
         machine.stop(saving)
         machine.run(back)
         self.assertEqual(self.west.end_offsets("orders"), [1027])
