@@ -184,5 +184,6 @@ int main(int argc, char** argv) {
   WithoutABrokerNothingIsWritten(options);
   APartitionThatIsNotThereIsWaitedFor(options);
   OnePartitionIsFollowedReadAndClosed(options);
+  options.properties["log.level"] = "debug";  // tests/embed/run reads the lines
   BatchesComeByCallback(options);
 }

@@ -92,6 +92,7 @@ void BrokersWithCertificatesReplicate(const std::filesystem::path& directory,
   CHECK_STATUS(Replicas::Open(options, leader), Code::kOk, "");
   options = OptionsOf(2, directory, notices);
   options.properties = TlsProperties(certificates, "server");
+  options.properties["log.level"] = "debug";  // tests/embed/run reads the lines
   CHECK_STATUS(Replicas::Open(options, follower), Code::kOk, "");
   CHECK_STATUS(Replicas::Open(OptionsOf(3, directory, notices), stranger), Code::kOk, "");  // without TLS
   const Replicas::State state{kOrders, {1}, {1, 2, 3}, {1, 2}, 1, 0, 0};
