@@ -323,6 +323,8 @@ void Connection::Close() {
 
 void Connection::MuteFor(std::chrono::milliseconds throttle_time) {
   if (throttle_time.count() <= 0) return;
+  SLIP_DEBUG("connection", "broker ", endpoint_.ToString(), ": a quota throttles it for ", throttle_time.count(),
+             " ms");
   muted_until_ =
       std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(throttle_time, kThrottleTimeMax);
   if (!closed_ && turns_.read < turns_.next_ticket) ArmDeadline(timeout_);  // a request is in flight already

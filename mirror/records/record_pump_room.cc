@@ -42,7 +42,11 @@ asio::awaitable<void> RecordPump::Run() {
     if (closed_) break;
     const auto now = std::chrono::steady_clock::now();
     room_.Tick(now);
-    target_wait.Set(WaitClockOf(WaitCause::kTarget, room_.FindLimitingBroker(in_memory_->count, now), target_.brokers));
+
+    const BrokerId limiting = room_.FindLimitingBroker(in_memory_->count, now);
+    const WaitCause cause = sender_.IsThrottledBy(limiting) ? WaitCause::kThrottle : WaitCause::kTarget;
+    target_wait.Set(WaitClockOf(cause, limiting, target_.brokers));
+
     in_memory_->released.NotifyAll();
     if (now - asked_at >= kEndsAgeMax) {
       asked_at = now;

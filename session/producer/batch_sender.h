@@ -107,6 +107,8 @@ class BatchSender {
   uint64_t request_bytes_max() const { return request_size_.bytes(std::chrono::steady_clock::now()); }
   // Returns the round trip of a long link; 0: it is short, or no response has come. REQUIRES: adapts_to_link.
   std::chrono::nanoseconds RoundTripTo(BrokerId broker) const;
+  // Returns true while a quota of this broker holds requests back.
+  bool IsThrottledBy(BrokerId broker) const;
 
   static void* Owner(const Partition& partition);
   static BrokerId Leader(const Partition& partition);                  // -1: none

@@ -18,6 +18,8 @@ namespace {
 constexpr std::chrono::milliseconds kQueueTime{400};
 // Two requests of 1 MB then arrive within request.timeout.ms.
 constexpr double kProduceTrialRateMin = 72 << 10;
+// After a throttle time, Kafka lets some requests pass before it throttles the next one.
+constexpr std::chrono::seconds kBetweenThrottles{1};
 
 }  // namespace
 
@@ -28,6 +30,11 @@ bool BatchSender::IsFar(const Broker& broker) const {
 std::chrono::nanoseconds BatchSender::RoundTripTo(BrokerId broker) const {
   const auto link = links_.find(broker);
   return link == links_.end() ? std::chrono::nanoseconds() : link->second->load.round_trip;
+}
+
+bool BatchSender::IsThrottledBy(BrokerId broker) const {
+  const auto link = links_.find(broker);
+  return link != links_.end() && std::chrono::steady_clock::now() < link->second->throttled_until;
 }
 
 uint64_t BatchSender::BytesForRequest(const Broker& broker) const {
@@ -41,6 +48,9 @@ uint64_t BatchSender::BytesForRequest(const Broker& broker) const {
 
 void BatchSender::CountResponse(Broker& broker, const Request& request) {
   broker.confirmed_bytes += request.bytes;
+  if (const std::chrono::milliseconds throttle_time(request.response.throttle_time_ms); throttle_time.count() > 0)
+    links_.at(broker.id)->throttled_until = std::chrono::steady_clock::now() + throttle_time + kBetweenThrottles;
+
   if (!IsFar(broker)) return;
   const auto now = std::chrono::steady_clock::now();
   const std::chrono::nanoseconds round_trip = broker.connection->round_trip(), latency = now - request.sent_at;

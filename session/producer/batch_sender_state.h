@@ -67,6 +67,7 @@ struct BatchSender::Link {
   LinkWidth width;
   LinkLoad load;                                  // since the last decision
   std::chrono::steady_clock::time_point lost_at;  // when RequestSize last counted a closed connection
+  std::chrono::steady_clock::time_point throttled_until;
   InterruptibleSleep pause;
   bool is_tended = false;
 };

@@ -1,6 +1,10 @@
 """Each command names the one part that is slow. tests/kafka/long_slow_parts.py has the rows of `join`, a link and a slow disk."""
 
+import time
+
 from bench.compare.large.slow_store import BUCKET, SlowStore
+from tests.support.api_keys import PRODUCE
+from tests.support.proxy import Proxy
 from tests.support.slow_parts import BACKLOG, SLOW_RATE, THROTTLE, SlowCopyTestCase
 
 STORE_KEYS = ("env", "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test")
@@ -17,6 +21,17 @@ class SlowPartTest(SlowCopyTestCase):
         self.target = self.lead("first", "--controller").address
         self.lead("second", "--join", self.target, "--broker-id", 2, proxy=proxy)
         self.assert_all_name(("mirror", "restore-cluster"), "target", "target broker 2", proxy.address)
+
+    def test_a_quota_of_the_target(self):
+        def throttle(call):
+            time.sleep(2)
+            return call.forward() | {"throttle_ms": 2000}
+
+        proxy = Proxy()
+        self.addCleanup(proxy.close)
+        self.target = self.lead("with-quota", proxy=proxy).address
+        proxy.rules = {PRODUCE: throttle}
+        self.assert_all_name(("mirror", "restore-cluster"), "throttle", "a quota of broker 1", proxy.address)
 
     def test_a_slow_store(self):
         store = SlowStore(0, SLOW_RATE)

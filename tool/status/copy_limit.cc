@@ -55,7 +55,7 @@ std::string LimitSuffix(const std::optional<CopyLimit>& limit) {
 absl::string_view RemedyForLimit(const WaitedFor& what) {
   switch (what.cause) {
     case WaitCause::kSource: return "Check that broker's load and disks, and the network to it.";
-    case WaitCause::kTarget: return "Check that broker's load, disks, followers and quotas, and the network to it.";
+    case WaitCause::kTarget: return "Check that broker's load, disks and followers, and the network to it.";
     case WaitCause::kStore: return "Check the store's load, and the network to it.";
     case WaitCause::kDisk: return "Check what else uses the disk of the log dir, or choose a faster one.";
     case WaitCause::kThrottle:
