@@ -23,12 +23,16 @@ WOULD_SKIP = ("15 consumer groups are ahead at the target, and would skip record
               "Unless a group has moved already, delete its offsets there, and they are copied again.")
 FULL_DISK = {"troubles": [{"name": "disk-full", "partitions": 1, "groups": 0, "cause": "The disk is full.", "remedy": "Make room."}],
              "partition_states": [{"partition": "orders-0", "state": "failed", "severity": "error", "trouble": "disk-full"}]}
+NO_SOURCE = {"troubles": [{"name": "unavailable", "partitions": 1, "groups": 0, "cause": "A leader is missing.", "remedy": "Check it."}],
+             "partition_states": [{"partition": "orders-0", "state": "waiting", "severity": "warning", "trouble": "unavailable",
+                                   "reason": "source: broker east1:9092: cannot connect"}]}
 LIMITED = {"limit": {"text": "source broker 2", "address": "east2:9092", "remedy": "Check it."}}
 VERDICTS = [
     ({}, "good", "All is well."),
     ({"starting": True}, "busy", "Still starting. If this lasts, look for the reason in the log."),
     ({"command": "backup"}, "busy", "Copying; there is no restore point yet."),
     (LIMITED, "busy", "The copy is behind, limited by source broker 2 at east2:9092. Check it."),
+    (NO_SOURCE, "warning", "A leader is missing (1 partition). For orders-0: source: broker east1:9092: cannot connect. Check it."),
     (LIMITED | {"groups": AHEAD}, "warning", WOULD_SKIP),
     ({"audits": [AUDIT_OF_AHEAD]}, "warning", WOULD_SKIP),
     ({"replicas": {"under_replicated": 2}}, "warning", "2 partitions have a replica outside the ISR. Check the other brokers."),

@@ -29,6 +29,7 @@ class LinkGuidesTest(TopicsTestCase):
         with machine.follow("keep-a-standby.md", "With a link") as guide:
             link = guide.start("--mode link")
         self.assert_copied("orders")
+        self.assertIn("link: 1 partition", machine.run("slipstream status --http 127.0.0.1:8081").stdout)
         link.kill()
         shutil.rmtree(machine.path("/data/link"))
         self.east.produce("orders", 7, first=1000)

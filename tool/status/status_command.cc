@@ -135,8 +135,10 @@ std::string DescribeTargetBrokers(const nlohmann::json& brokers) {
 }
 
 std::string DescribeRun(const nlohmann::json& status) {
+  const std::string command = status.value("command", "");
+  const bool is_link = command == "lead" && status.contains("caught_up");  // the only leader with a source
   std::string text =
-      fmt::format("{}: {}", status.value("command", ""), PartitionsAtTerminal(status["partition_states"].size()));
+      fmt::format("{}: {}", is_link ? "link" : command, PartitionsAtTerminal(status["partition_states"].size()));
   if (status.contains("caught_up"))
     text += fmt::format(", {} caught up, lag {}", status.value("caught_up", 0),
                         HumanLag(status.value("lag", int64_t{0}), status.value("lag_unknown", size_t{0})));
