@@ -18,14 +18,16 @@ import time
 from collections.abc import Mapping
 
 from bench.compare.comparison import ROOT, note, table
+from bench.compare.page_chart import delay_chart
 from bench.compare.page_sections import RUNS, SECTIONS, Results
 from bench.compare.page_text import read_section, with_section
 
 PAGE = ROOT / "docs" / "develop" / "performance.md"
+CHART = "delay-against-load.svg"  # beside the page
 WORK = ROOT / "build" / "compare"
 RELEASE_FLAGS = "-O2 -DNDEBUG"  # as in scripts/release
 PROGRAM_SOURCES = (".", *(f":!{path}" for path in ("*.md", ".ci", ".github", "bench", "docs", "packaging", "scripts", "tests")))
-RUN_SECONDS_MAX, END_SECONDS_MAX = 1200, 120
+RUN_SECONDS_MAX, END_SECONDS_MAX = 2400, 120
 
 
 class RunFailed(Exception):
@@ -122,7 +124,7 @@ class Runs:
             process = subprocess.Popen([ROOT / "scripts" / "compare", *self._command(name).split()], env=self._environment,
                                        stdin=subprocess.DEVNULL, stdout=output, start_new_session=True)
         try:
-            if process.wait(RUN_SECONDS_MAX):
+            if process.wait(RUN_SECONDS_MAX) not in RUNS[name].exit_codes:
                 raise RunFailed(f"exit code {process.returncode}")
         except subprocess.TimeoutExpired:
             raise RunFailed(f"no end within {RUN_SECONDS_MAX} s") from None
@@ -140,7 +142,7 @@ class Runs:
 
 
 def write_sections(page: pathlib.Path, origin: str, run: str, results: Mapping[str, Results]) -> None:
-    """Writes the sections that `run` completes."""
+    """Writes the sections that `run` completes, and its chart."""
     for name, section in SECTIONS.items():
         if run in section.runs and all(each in results for each in section.runs):
             try:
@@ -148,6 +150,9 @@ def write_sections(page: pathlib.Path, origin: str, run: str, results: Mapping[s
             except LookupError as error:
                 raise RunFailed(f"the section {name} lacks {error}") from None
             page.write_text(with_section(page.read_text(), name, text, origin))
+
+    if run == "curve":
+        page.with_name(CHART).write_text(delay_chart(results[run]))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

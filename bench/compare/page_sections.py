@@ -7,16 +7,21 @@ from typing import NamedTuple
 from bench.compare.copies import FRANZ_GO
 from bench.compare.follow import KAFKA, LOOP
 from bench.compare.mirror import LINK, MIRROR, REPLICATION, TOPICS
+from bench.compare.replication.curve import MB_PER_SECOND
+from bench.compare.targets.verdicts import NOT_MEASURED
 from bench.compare.warm_mirror_maker import MIRROR_MAKER
 
 
 class Run(NamedTuple):
     command: str  # after scripts/compare
     trial_flags: str  # are added for --trial
+    exit_codes: Sequence[int] = (0,)  # with which its tables are used
 
 
 CODECS = ("gzip", "zstd", "snappy", "lz4")
 RUNS = {
+    "curve": Run("replication --only curve --who lead --who join --who kafka --kafka-warm-up 240", "--scale 0.01 --rounds 1"),
+    "targets": Run("targets", "--scale 0.01 --rounds 1", exit_codes=(0, 1)),  # the page also shows a missed target
     "catch-up": Run("follow --brief --gb 2 --rounds 3", "--gb 0.1 --rounds 1"),
     "catch-up-in-memory": Run("follow --brief --gb 2 --rounds 3 --dir /dev/shm", "--gb 0.1 --rounds 1"),
     "idle": Run("idle --seconds 10", "--idle 20 --seconds 2 --warm-up 1 --kafka-warm-up 1"),
@@ -34,6 +39,7 @@ RUNS = {
 FOLLOW, BACKUP = "slipstream follow", "slipstream backup"
 COPIERS = {FOLLOW: "`follow`", BACKUP: "`backup`", MIRROR: "`mirror`", LINK: "link", FRANZ_GO: "franz-go", MIRROR_MAKER: "MirrorMaker 2",
            REPLICATION: "Kafka's replication", "none": "none"}
+BROKERS = {"lead": "`lead`", "join": "`join`", "kafka": "Kafka"}
 PEERS = (FRANZ_GO, MIRROR_MAKER)
 PEAK = "peak RSS MiB"
 
@@ -74,6 +80,31 @@ def compact_table(head: Sequence[str], rows: Sequence[Sequence[str]], text_colum
 
     shown = [["", *row[1:]] if text_columns > 1 and row[0] == above[0] else row for above, row in zip([head, *rows], rows)]
     return "\n".join([line(head), "|" + "---|" * text_columns + "--:|" * (len(head) - text_columns), *map(line, shown)])
+
+
+def curve(results: Results) -> str:
+    rows = [[shape, label, *results.cells(["MB/s", "ack median, ms", "ack p99, ms", "CPU %", "JIT %"], shape, who)]
+            for shape in MB_PER_SECOND for who, label in BROKERS.items()]
+    return section("curve", "100 partitions,\nbatches of 16 KB, one consumer, median of 3.",
+                   ["load", "brokers", "MB/s reached", "median, ms", "p99, ms", "% CPU", "JIT %"], rows, text_columns=2)
+
+
+TARGETS = {"batch-cpu": "CPU us for a batch, of all brokers", "highest-rate": "MB/s", "fixed-rate-p99": "p99, ms",
+           "disturbed-p99": "p99 of a small producer beside other work, ms", "new-replica-rate": "MB/s of catching up",
+           "follower-median": "median under a Kafka leader, ms", "follower-p99": "p99 under a Kafka leader, ms"}
+
+
+def targets(results: Results) -> str:
+    rows = []
+    for name, label in TARGETS.items():
+        for row in results.rows_with("verdict", name):
+            if row["verdict"] == NOT_MEASURED:
+                raise LookupError(f"{name} with {row['shape']}")
+            ours, kafka = (row[column].split()[-1] for column in ("ours", "peer"))  # as in "lead 46"
+            rows.append([label, row["shape"], ours, kafka, row["JIT %"], row["verdict"]])
+
+    return section("targets", "median of 3. Slipstream is `lead`, or `join` under a Kafka leader with 1,000 busy partitions.",
+                   ["figure", "case", "Slipstream", "Kafka", "JIT %", "target"], rows, text_columns=2)
 
 
 def followers(run: str, caption: str, others: Mapping[str, str], results: Results) -> str:
@@ -198,6 +229,8 @@ class Section(NamedTuple):
 
 
 SECTIONS = {
+    "curve": Section(["curve"], curve),
+    "targets": Section(["targets"], targets),
     "catch-up": Section(["catch-up"], catch_up),
     "catch-up-in-memory": Section(["catch-up-in-memory"], catch_up_in_memory),
     "idle": Section(["idle"], idle),

@@ -16,12 +16,12 @@ import os
 import pathlib
 
 from bench.compare.comparison import build, build_program, report
-from bench.compare.replication import cpu, disturbed, follower, java, memory, rf3, serving
+from bench.compare.replication import cpu, curve, disturbed, follower, java, memory, rf3, serving
 from bench.compare.replication.results import Results, Row, shown
 from bench.compare.replication.testbed import OTHER_LEAD, Job, add_testbed_arguments, run_jobs
 from bench.compare.replication.trial import KINDS, LIBRARY, VARIANTS, Case
 
-CASES = {case.name: case for case in (serving.CASE, rf3.CASE, cpu.CASE, disturbed.CASE, java.CASE, follower.CASE, memory.CASE)}
+CASES = {case.name: case for case in (serving.CASE, rf3.CASE, curve.CASE, cpu.CASE, disturbed.CASE, java.CASE, follower.CASE, memory.CASE)}
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
