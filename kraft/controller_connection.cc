@@ -7,6 +7,7 @@
 
 #include "log/status.h"
 #include "session/wire/messages/describe_cluster.h"
+#include "session/wrong_port.h"
 
 namespace slipstream {
 
@@ -42,6 +43,9 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ControllerConnectio
     if (last.ok()) last = co_await FindActive();
     if (last.ok()) co_return connection_;
     if (closed_) co_return absl::CancelledError("closed");
+    if (cluster_id_.empty() && connection_->closed_unserved())  // a known controller closes connections when it stops
+      last = {last.code(), absl::StrCat("controller ", candidate.ToString(),
+                                        " closed the connection: ", WhatItMayWant(client_.security))};
     if (absl::IsFailedPrecondition(last) || absl::IsUnauthenticated(last)) break;
   }
   Drop();
@@ -60,7 +64,10 @@ asio::awaitable<absl::Status> ControllerConnection::FindActive() {
         absl::StrCat("controller ", name, " refuses this broker: its user needs Alter on the cluster"));
   if (response.error_code == KafkaError::kMismatchedEndpointType ||
       response.error_code == KafkaError::kUnsupportedEndpointType)
-    co_return absl::FailedPreconditionError(absl::StrCat(name, " is not a controller"));
+    co_return absl::FailedPreconditionError(
+        absl::StrCat(name,
+                     " is not a controller: name a controller's listener in controller.quorum.bootstrap.servers or "
+                     "controller.quorum.voters"));
   // Until a controller has read its metadata, it responds UNSUPPORTED_VERSION.
   if (response.error_code != KafkaError::kNone)
     co_return absl::UnavailableError(absl::StrCat("controller ", name,

@@ -14,6 +14,7 @@
 #include "session/admin/ask_at_once.h"
 #include "session/backoff.h"
 #include "session/client_warnings.h"
+#include "session/wrong_port.h"
 
 namespace slipstream {
 namespace {
@@ -37,15 +38,6 @@ constexpr std::chrono::seconds kReportTroubleAfter{1};
 // Returns true if a retry cannot help: the peer does not speak our protocol, or refuses who we are.
 bool IsHopeless(const absl::Status& status) {
   return absl::IsDataLoss(status) || absl::IsUnimplemented(status) || absl::IsUnauthenticated(status);
-}
-
-// What a broker may want that closes connections without a word.
-std::string WhatItMayWant(const SecurityConfig& security) {
-  if (security.protocol == SecurityProtocol::kPlaintext)
-    return "does this port want TLS or SASL? Set security.protocol in " + security.written_in;
-  if (security.protocol == SecurityProtocol::kSsl)
-    return "does it want a certificate of ours (ssl.keystore.location), or SASL (security.protocol=SASL_SSL)?";
-  return "is security.protocol right for this port?";
 }
 
 MetadataRequest AskFor(const auto& topics) {

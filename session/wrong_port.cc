@@ -28,4 +28,12 @@ std::string DescribeWrongPort(const std::array<std::byte, 4>& begin, int32_t siz
                       " expected: is this a Kafka broker?");
 }
 
+std::string WhatItMayWant(const SecurityConfig& security) {
+  if (security.protocol == SecurityProtocol::kPlaintext)
+    return "does this port want TLS or SASL? Set security.protocol in " + security.written_in;
+  if (security.protocol == SecurityProtocol::kSsl)
+    return "does it want a certificate of ours (ssl.keystore.location), or SASL (security.protocol=SASL_SSL)?";
+  return "is security.protocol right for this port?";
+}
+
 }  // namespace slipstream

@@ -7,10 +7,15 @@
 #include <cstdint>
 #include <string>
 
+#include "session/security/security_config.h"
+
 namespace slipstream {
 
 // Describes a peer by its first four bytes, which are no frame size between 4 and `size_max`: a TLS port, an HTTP
 // server or something else. `written_in`: as in SecurityConfig.
 std::string DescribeWrongPort(const std::array<std::byte, 4>& begin, int32_t size_max, const std::string& written_in);
+
+// Returns advice for a peer that closes the connection without a response.
+std::string WhatItMayWant(const SecurityConfig& security);
 
 }  // namespace slipstream

@@ -54,7 +54,9 @@ std::string DescribeTargetAdvice(const TargetAdvice& advice, BrokerId broker, co
     case TargetLimit::kThrottled:
       return who + "limits the link, and is throttled; raise or delete its follower.replication.throttled.rate";
     case TargetLimit::kStalled:
-      return who + "does not fetch the records that it lacks; check its log, and that it reaches the link's listener";
+      return who +
+             "does not fetch the records that it lacks; check its log, and that it reaches the link's "
+             "advertised.listeners";
     case TargetLimit::kConnection:
       return who + "limits the link, and has enough fetchers; run the link near it, or check its network and disk";
     case TargetLimit::kFetchers: break;

@@ -305,9 +305,10 @@ bool TopicPreparer::HasToDoWithoutClaims() {
 
   if (!std::exchange(has_warned_of_claims_, true))
     notice_({.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat(
-                 "group ", kDirectionsGroup, " is unavailable, so empty topics are copied without a claim. ",
-                 "Check that the target has as many brokers as its offsets.topic.replication.factor")});
+             .text = absl::StrCat("group ", kDirectionsGroup,
+                                  " is unavailable, so empty topics are copied without a claim. ",
+                                  "Check that the target's brokers can be reached, and are as many as its "
+                                  "offsets.topic.replication.factor")});
   return true;
 }
 

@@ -107,8 +107,10 @@ absl::StatusOr<std::vector<CreatableTopic>> TopicSync::PlanCreations(
     const std::string& from = result.resource_name;
     if (!source_.metadata().topics.contains(from) || !topics.contains(from)) continue;
     if (result.error_code != KafkaError::kNone) {
-      const std::string text = absl::StrCat("topic ", from, " is not created at the target: the source refuses to ",
-                                            "describe its settings: ", KafkaErrorName(result.error_code));
+      std::string text = absl::StrCat("topic ", from, " is not created at the target: the source refuses to ",
+                                      "describe its settings: ", KafkaErrorName(result.error_code));
+      if (result.error_code == KafkaError::kTopicAuthorizationFailed)
+        text += "; allow this client to READ and DESCRIBE_CONFIGS the topic";
       ReportOnce(topics.at(from), WithKafkaError(AsRefusal(text, IsRetriable(result.error_code)), result.error_code));
       continue;
     }

@@ -180,6 +180,8 @@ absl::StatusOr<SecurityConfig> SecurityOf(const Written& written, const std::str
   absl::StatusOr<SecurityConfig> config = ParseSecurityConfig(security);
   WipeSecurity(security);
   if (!config.ok()) return config;
+  config->written_in = absl::StrCat("the entry for ", listener, " of listener.security.protocol.map");
+
   const std::string of_listener = absl::AsciiStrToLower(absl::StrCat("listener.name.", listener, "."));
   const std::string of_mechanism =
       absl::AsciiStrToLower(absl::StrCat(of_listener, SaslMechanismName(config->sasl.mechanism), "."));

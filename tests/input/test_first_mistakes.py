@@ -3,7 +3,8 @@
 import itertools
 import socket
 
-from tests.support.api_keys import FETCH
+from tests.kafka.harness import write_config
+from tests.support.api_keys import DESCRIBE_CONFIGS, FETCH
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, make_certificates, wait_until
 from tests.support.proxy import Proxy
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes
@@ -26,6 +27,11 @@ WRITERS = (
     ("--target-config", "restore BACKUP --target WRONG"),
 )
 WITH_ONE_LINE = ("bash", "-c", 'exec "$@" <<< record', "-")
+
+
+def refuse_settings(call):
+    response = call.forward()
+    return response | {"topics": [topic | {"error": TOPIC_AUTHORIZATION_FAILED, "settings": []} for topic in response["topics"]]}
 
 
 class FirstMistakesTest(ProgramTestCase):
@@ -59,6 +65,14 @@ class FirstMistakesTest(ProgramTestCase):
                 self.assertIn(expected, " ".join(run.output.lower().split()))
             run.kill()
 
+    def assert_brokers_name_the_protocol_map(self, controller):
+        """A broker's file has no security.protocol."""
+        for command in ("join", "--config"), ("mirror", "--mode", "link", "--source", self.places["GOOD"], "--topic", "orders", "--target-config"):
+            with self.subTest(command[0]):
+                run = self.start(*command, write_config(self.work, f"broker-{next(self.numbers)}", controller, 100))
+                self.addCleanup(run.kill)
+                run.wait_for_output("the entry for CONTROLLER of listener.security.protocol.map")
+
     def test_an_advertised_address_that_refuses_connections(self):
         closed = self.enterContext(socket.socket())
         closed.bind(("127.0.0.1", 0))
@@ -77,6 +91,7 @@ class FirstMistakesTest(ProgramTestCase):
         broker = self.lead("led", "--config", config, listen="SSL://127.0.0.1:0")
         self.assert_all_say("in a FLAG file", broker.address)
         self.assert_all_say("ssl.truststore.location", broker.address, ["security.protocol=SSL"])
+        self.assert_brokers_name_the_protocol_map(broker.address)
 
     def test_a_port_with_a_login(self):
         config = self.file("sasl.enabled.mechanisms=PLAIN",
@@ -85,6 +100,7 @@ class FirstMistakesTest(ProgramTestCase):
         self.assert_all_say("does this port want TLS or SASL? Set security.protocol in a FLAG file", broker.address)
         self.assert_all_say("check sasl.username and sasl.password", broker.address,
                             ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", "sasl.username=copy", "sasl.password=wrong"])
+        self.assert_brokers_name_the_protocol_map(broker.address)
 
     def test_a_topic_without_permission(self):
         proxy = Proxy()
@@ -92,6 +108,8 @@ class FirstMistakesTest(ProgramTestCase):
         self.lead("led", "--generate", "orders:1:10kB", proxy=proxy)
         proxy.rules = refuse(TOPIC_AUTHORIZATION_FAILED, FETCH)
         self.assert_all_say("allow this client to READ", proxy.address, commands=COPIERS + CONSUMERS)
+        proxy.rules = {DESCRIBE_CONFIGS: refuse_settings}
+        self.assert_all_say("DESCRIBE_CONFIGS", proxy.address, commands=COPIERS[1:])
         proxy.rules = hide_topics(TOPIC_AUTHORIZATION_FAILED)
         self.assert_all_say("DESCRIBE", proxy.address, commands=COPIERS + CHECKERS + CONSUMERS)
 
