@@ -137,7 +137,8 @@ asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
   for (auto& [topic, settings] : described) known_[copies[topic]] = std::move(settings);
   if (undescribed.empty()) co_return absl::OkStatus();
   const auto& [topic, error] = *undescribed.begin();
-  const std::string why = absl::StrCat("the source does not describe topic ", topic, ": ", KafkaErrorName(error));
+  std::string why = absl::StrCat("the source does not describe topic ", topic, ": ", KafkaErrorName(error));
+  if (error == KafkaError::kTopicAuthorizationFailed) why += "; allow this client to DESCRIBE_CONFIGS it";
   co_return IsRetriable(error) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why);
 }
 

@@ -1,117 +1,19 @@
-"""Each usual first mistake gets the same words from every command, with a flag that this command takes."""
+"""The usual first mistakes, with each command that needs no Kafka to meet them."""
 
 import itertools
-import socket
 
 from tests.kafka.harness import write_config
-from tests.support.api_keys import DESCRIBE_CONFIGS, FETCH
-from tests.support.program_runs import EXIT_DONE, ProgramTestCase, make_certificates, wait_until
+from tests.support.first_mistakes import WRITERS, FirstMistakes
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 from tests.support.proxy import Proxy
-from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes
-
-# The flag for the file of the cluster WRONG, and the command. GOOD has the topic, and EMPTY has none.
-COPIERS = (
-    ("--config", "follow --bootstrap-server WRONG --log-dir NEW"),
-    ("--config", "backup --bootstrap-server WRONG --to NEW"),
-    ("--source-config", "mirror --source WRONG --target EMPTY"),
-)
-CHECKERS = (
-    ("--source-config", "verify --source WRONG --target EMPTY"),
-    ("--source-config", "verify --complete --source WRONG --target EMPTY"),
-    ("--config", "doctor --bootstrap-server WRONG"),
-)
-CONSUMERS = (("--config", "consume --bootstrap-server WRONG"),)
-WRITERS = (
-    ("--config", "produce --bootstrap-server WRONG"),
-    ("--target-config", "mirror --source GOOD --target WRONG"),
-    ("--target-config", "restore BACKUP --target WRONG"),
-)
-WITH_ONE_LINE = ("bash", "-c", 'exec "$@" <<< record', "-")
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, refuse_writes
 
 
-def refuse_settings(call):
-    response = call.forward()
-    return response | {"topics": [topic | {"error": TOPIC_AUTHORIZATION_FAILED, "settings": []} for topic in response["topics"]]}
-
-
-class FirstMistakesTest(ProgramTestCase):
-    leaders_per_test = True
-    numbers = itertools.count()
-
-    @classmethod
-    def set_up_class(cls):
-        cls.places = {"GOOD": cls.lead("good", "--generate", "orders:1:10kB").address, "BACKUP": cls.work / "backup"}
-        backup = cls.start("backup", "--bootstrap-server", cls.places["GOOD"], "--to", cls.places["BACKUP"], "--until", "caught-up")
-        assert backup.wait() == EXIT_DONE, backup
-
-    def file(self, *lines):
-        path = self.work / f"{next(self.numbers)}.properties"
-        path.write_text("\n".join(lines))
-        return path
-
-    def assert_all_say(self, words, wrong, settings=(), commands=COPIERS + CHECKERS + CONSUMERS + WRITERS, topic="orders"):
-        """FLAG in `words` stands for the command's flag. The message must not wait for a timeout, so these are an hour."""
-        config = self.file(*settings, "request.timeout.ms=1h", "socket.connection.setup.timeout.ms=1h")
-        empty = self.lead(f"empty-{next(self.numbers)}").address
-        runs = []
-        for flag, command in commands:
-            places = self.places | {"WRONG": wrong, "EMPTY": empty, "NEW": self.work / str(next(self.numbers))}
-            runs.append(self.start(*(places.get(word, word) for word in command.split()), "--topic", topic, flag, config, prefix=WITH_ONE_LINE))
-
-        for (flag, command), run in zip(commands, runs, strict=True):
-            with self.subTest(command):
-                expected = words.replace("FLAG", flag).lower()
-                wait_until(lambda run=run, expected=expected: not run.running or expected in run.output.lower(), run.__str__)
-                self.assertIn(expected, " ".join(run.output.lower().split()))
-            run.kill()
-
-    def assert_brokers_name_the_protocol_map(self, controller):
-        """A broker's file has no security.protocol."""
-        for command in ("join", "--config"), ("mirror", "--mode", "link", "--source", self.places["GOOD"], "--topic", "orders", "--target-config"):
-            with self.subTest(command[0]):
-                run = self.start(*command, write_config(self.work, f"broker-{next(self.numbers)}", controller, 100))
-                self.addCleanup(run.kill)
-                run.wait_for_output("the entry for CONTROLLER of listener.security.protocol.map")
-
-    def test_an_advertised_address_that_refuses_connections(self):
-        closed = self.enterContext(socket.socket())
-        closed.bind(("127.0.0.1", 0))
-        advertised = f"127.0.0.1:{closed.getsockname()[1]}"
-        broker = self.lead("led", "--advertise", advertised, "--generate", "orders:1:10kB")
-        self.assert_all_say(f"advertises {advertised}, which cannot be reached from here: check the brokers' advertised.listeners", broker.address)
-
+class FirstMistakesTest(FirstMistakes, ProgramTestCase):
     def test_another_name_of_a_broker_gets_no_warning(self):
         run = self.check(EXIT_DONE, "follow", "--bootstrap-server", self.places["GOOD"].replace("127.0.0.1", "localhost"), "--topic", "orders",
                          "--log-dir", self.work / "copy", "--until", "caught-up")
         self.assertNotIn("advertise", run.stderr)
-
-    def test_a_port_with_tls(self):
-        files = make_certificates(self.work / "certificates")
-        config = self.file(f"ssl.keystore.location={files}/server.p12", "ssl.keystore.password=canary-key-password")
-        broker = self.lead("led", "--config", config, listen="SSL://127.0.0.1:0")
-        self.assert_all_say("in a FLAG file", broker.address)
-        self.assert_all_say("ssl.truststore.location", broker.address, ["security.protocol=SSL"])
-        self.assert_brokers_name_the_protocol_map(broker.address)
-
-    def test_a_port_with_a_login(self):
-        config = self.file("sasl.enabled.mechanisms=PLAIN",
-                           'sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_copy="right";')
-        broker = self.lead("led", "--config", config, listen="SASL_PLAINTEXT://127.0.0.1:0")
-        self.assert_all_say("does this port want TLS or SASL? Set security.protocol in a FLAG file", broker.address)
-        self.assert_all_say("check sasl.username and sasl.password", broker.address,
-                            ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", "sasl.username=copy", "sasl.password=wrong"])
-        self.assert_brokers_name_the_protocol_map(broker.address)
-
-    def test_a_topic_without_permission(self):
-        proxy = Proxy()
-        self.addCleanup(proxy.close)
-        self.lead("led", "--generate", "orders:1:10kB", proxy=proxy)
-        proxy.rules = refuse(TOPIC_AUTHORIZATION_FAILED, FETCH)
-        self.assert_all_say("allow this client to READ", proxy.address, commands=COPIERS + CONSUMERS)
-        proxy.rules = {DESCRIBE_CONFIGS: refuse_settings}
-        self.assert_all_say("DESCRIBE_CONFIGS", proxy.address, commands=COPIERS[1:])
-        proxy.rules = hide_topics(TOPIC_AUTHORIZATION_FAILED)
-        self.assert_all_say("DESCRIBE", proxy.address, commands=COPIERS + CHECKERS + CONSUMERS)
 
     def test_a_target_without_permission(self):
         for number, writer in enumerate(WRITERS):
@@ -121,5 +23,11 @@ class FirstMistakesTest(ProgramTestCase):
             proxy.rules = refuse_writes(TOPIC_AUTHORIZATION_FAILED)
             self.assert_all_say("allow this client to WRITE", proxy.address, commands=[writer])
 
-    def test_a_pattern_that_matches_nothing(self):
-        self.assert_all_say("no topic of the cluster matches", self.places["GOOD"], commands=COPIERS + CHECKERS, topic="order*")
+    def test_a_controller_with_tls_or_a_login(self):
+        """A broker's file has no security.protocol."""
+        commands = ("join", "--config"), ("mirror", "--mode", "link", "--source", self.places["GOOD"], "--topic", "orders", "--target-config")
+        for command, controller in itertools.product(commands, (self.lead_with_tls(), self.lead_with_a_login())):
+            with self.subTest(command[0]):
+                run = self.start(*command, write_config(self.work, f"broker-{next(self.numbers)}", controller.address, 100))
+                self.addCleanup(run.kill)
+                run.wait_for_output("the entry for CONTROLLER of listener.security.protocol.map")

@@ -1,22 +1,18 @@
 """A link has the same words for a mistake about its source as the other commands."""
 
-from tests.input import test_first_mistakes as others
 from tests.kafka.harness import write_config
 from tests.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.support.first_mistakes import FirstMistakes
+from tests.support.program_runs import ProgramTestCase
 
 
-class LinkFirstMistakesTest(others.FirstMistakesTest):
-    test_another_name_of_a_broker_gets_no_warning = test_a_target_without_permission = None  # they run other commands
-
+class LinkFirstMistakesTest(FirstMistakes, ProgramTestCase):
     @classmethod
     def set_up_class(cls):
         super().set_up_class()
         cls.target = KafkaCluster(cls.work / "kafka", 1, (), SHORT_LIVED_JVM)
         cls.addClassCleanup(cls.target.close)
         cls.target.start()
-
-    def assert_brokers_name_the_protocol_map(self, controller):
-        """Does nothing, since the base class has checked a link too."""
 
     def assert_all_say(self, *arguments, **options):
         node = 100 + next(self.numbers)
