@@ -31,6 +31,7 @@ from tests.kafka.moves import (
     values,
     wait,
 )
+from tests.support.client import Client
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 
@@ -306,14 +307,22 @@ class MoveTest(ProgramTestCase):
         def by_mirror():
             self.assertIn("share group sharers is not copied", self.do(MIRROR_THE_REST).stderr)
 
+        def set_starts(report):
+            for arguments in re.findall(r"\$ kafka-share-groups (.*)", report):
+                kafka_script("--version", "4.4.0", "run", "org.apache.kafka.tools.consumer.group.ShareGroupCommand", *shlex.split(arguments))
+
         def by_link():
             link = self.start_link()
             self.wait_for_copy(link, "orders")
             refused = self.begin(PROMOTE_THE_REST)
             self.assertEqual(refused.wait(PATIENCE_SECONDS), EXIT_RUNTIME, str(refused))
             self.assertIn("group sharers: the share group would skip its backlog", refused.output)
-            for arguments in re.findall(r"\$ kafka-share-groups (.*)", refused.stdout):
-                kafka_script("--version", "4.4.0", "run", "org.apache.kafka.tools.consumer.group.ShareGroupCommand", *shlex.split(arguments))
+
+            # The first command creates the coordinator's topic, and fails if the link still leads that. The manual says to repeat it.
+            set_starts(refused.stdout)
+            west = Client(self.places["west1:9092"])
+            wait(lambda: [partition.leader for partition in west.topics().get("__share_group_state", [])] == [1], "Kafka as the coordinator")
+            set_starts(refused.stdout)
             self.assertNotIn("sharers", self.do(PROMOTE_THE_REST).stdout)
             self.assertEqual(link.wait(PATIENCE_SECONDS), EXIT_DONE, str(link))
             self.assertIn("share group sharers is not copied", link.stderr)
