@@ -124,7 +124,7 @@ class Runs:
             process = subprocess.Popen([ROOT / "scripts" / "compare", *self._command(name).split()], env=self._environment,
                                        stdin=subprocess.DEVNULL, stdout=output, start_new_session=True)
         try:
-            if process.wait(RUN_SECONDS_MAX) not in RUNS[name].exit_codes:
+            if process.wait(RUN_SECONDS_MAX) and not Results(part.read_text()).has_only_missed_targets():
                 raise RunFailed(f"exit code {process.returncode}")
         except subprocess.TimeoutExpired:
             raise RunFailed(f"no end within {RUN_SECONDS_MAX} s") from None

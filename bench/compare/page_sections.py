@@ -8,20 +8,19 @@ from bench.compare.copies import FRANZ_GO
 from bench.compare.follow import KAFKA, LOOP
 from bench.compare.mirror import LINK, MIRROR, REPLICATION, TOPICS
 from bench.compare.replication.curve import MB_PER_SECOND
-from bench.compare.targets.verdicts import NOT_MEASURED
+from bench.compare.targets.verdicts import MET, MISSED
 from bench.compare.warm_mirror_maker import MIRROR_MAKER
 
 
 class Run(NamedTuple):
     command: str  # after scripts/compare
     trial_flags: str  # are added for --trial
-    exit_codes: Sequence[int] = (0,)  # with which its tables are used
 
 
 CODECS = ("gzip", "zstd", "snappy", "lz4")
 RUNS = {
     "curve": Run("replication --only curve --who lead --who join --who kafka --kafka-warm-up 240", "--scale 0.01 --rounds 1"),
-    "targets": Run("targets", "--scale 0.01 --rounds 1", exit_codes=(0, 1)),  # the page also shows a missed target
+    "targets": Run("targets", "--scale 0.01 --rounds 1"),
     "catch-up": Run("follow --brief --gb 2 --rounds 3", "--gb 0.1 --rounds 1"),
     "catch-up-in-memory": Run("follow --brief --gb 2 --rounds 3 --dir /dev/shm", "--gb 0.1 --rounds 1"),
     "idle": Run("idle --seconds 10", "--idle 20 --seconds 2 --warm-up 1 --kafka-warm-up 1"),
@@ -65,6 +64,10 @@ class Results:
             return rows
         raise LookupError(f"'{column}' of '{', '.join(names)}'")
 
+    def has_only_missed_targets(self) -> bool:
+        """Returns true if all targets were measured, and some were missed. That run ends with 1, but the page shows it."""
+        return {row["verdict"] for row in self._rows if "verdict" in row} - {MET} == {MISSED}
+
     def cells(self, columns: Sequence[str], *names: str) -> list[str]:
         return [self.rows_with(column, *names)[0][column] for column in columns]
 
@@ -98,8 +101,6 @@ def targets(results: Results) -> str:
     rows = []
     for name, label in TARGETS.items():
         for row in results.rows_with("verdict", name):
-            if row["verdict"] == NOT_MEASURED:
-                raise LookupError(f"{name} with {row['shape']}")
             ours, kafka = (row[column].split()[-1] for column in ("ours", "peer"))  # as in "lead 46"
             rows.append([label, row["shape"], ours, kafka, row["JIT %"], row["verdict"]])
 

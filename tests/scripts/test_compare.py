@@ -130,6 +130,11 @@ class PageTest(unittest.TestCase):
         self.assertEqual(results.cells(["ms", "MB/s"], "Kafka"), ["2", "7"])
         self.assertRaises(LookupError, results.cells, ["ms"], "follow")
 
+    def test_only_missed_targets_explain_a_failed_run(self):
+        for found, expected in ((["met", "missed"], True), (["missed", "not measured"], False), (["met"], False), ([], False)):
+            results = page_sections.Results(table(["target", "verdict"], [["fast", verdict] for verdict in found]))
+            self.assertEqual(results.has_only_missed_targets(), expected, found)
+
     def test_every_table_of_the_page_is_in_a_section_that_is_measured(self):
         text = page.PAGE.read_text()
         for name in ("origin", *page_sections.SECTIONS):
