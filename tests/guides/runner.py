@@ -13,7 +13,8 @@ from tests.support.notify_socket import NotifySocket
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, ROOT, program, wait_until
 
-PLACES = r"""(?P<address>\b(?:[a-z][\w.-]*|[\d.]{7,}):\d{2,5}\b|(?:(?<=http://)|(?<=https://))[\w.-]+)|(?<=[ ='">])(?P<path>/[\w/.-]+)"""
+# HOST:PORT unless it is a time such as 15:57, a URL's host, or a path.
+PLACES = r"""(?P<address>\b(?!\d\d:\d\d\b)[\w.-]+:\d{2,5}\b|(?:(?<=http://)|(?<=https://))[\w.-]+)|(?<=[ ='">])(?P<path>/[\w/.-]+)"""
 SYSTEM_PROGRAMS = {"install", "mv", "printf", "rm", "sh", "umask"}
 UNIT = (ROOT / "packaging" / "slipstream.service.in").read_text()
 TIMEOUT_SECONDS = 180  # only ends a hang

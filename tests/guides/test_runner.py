@@ -31,6 +31,7 @@ class RunnerTest(ProgramTestCase):
         for block, message in (("slipstream --no-such-flag", "exit 2"), ("$ printf yes\n    no", r"shows \['no'\]"),
                                ("printf north1:9092", "no server for north1:9092"), ("true", "install true"), ("k=v", "names no file"),
                                ("printf north:443", "no server for north:443"), ("printf https://north", "no server for north"),
+                               ("printf North:9092", "no server for North:9092"),
                                ("slipstream --version && slipstream --no-such-flag", "exit 2"), ("\n```sh\n```", "indent this block")):
             with self.subTest(block), self.assertRaisesRegex(AssertionError, message):
                 Reader(Machine(self, {}), "page", list(steps_in(f"\n\n    {block}\n"))).finish()
