@@ -38,8 +38,10 @@ absl::Status LogDirWatch::OnCheckpointsWritten(const absl::Status& written) {
     return absl::OkStatus();
   }
   if (!written.ok()) return Annotate(written, "checkpoints");
-  if (!std::exchange(checkpoint_trouble_, "").empty())
-    reporter_.Report({.kind = NoticeKind::kLogDir, .text = "checkpoints are written again"});
+  // A failed append gives its room back. So this may be the last line of a run that a full disk ends.
+  if (const std::string trouble = std::exchange(checkpoint_trouble_, ""); !trouble.empty())
+    reporter_.Report(
+        {.kind = NoticeKind::kLogDir, .text = "checkpoints are written again; they had failed: " + trouble});
   return absl::OkStatus();
 }
 
