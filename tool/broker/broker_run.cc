@@ -1,6 +1,9 @@
 #include "tool/broker/broker_run.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <boost/asio/co_spawn.hpp>
+#include <chrono>
 #include <csignal>
 #include <exception>
 #include <limits>
@@ -11,11 +14,31 @@
 #include "kraft/disks/replaced_disk.h"
 #include "log/io/io_ring.h"
 #include "log/status.h"
+#include "log/task_group.h"
 #include "tool/loading_watch.h"
 #include "tool/output/print.h"
+#include "tool/port_probe.h"
 #include "tool/systemd.h"
 
 namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kOwnAddressTimeout{2};  // for the look-up, and again for connecting
+
+// Only warns: behind NAT, the other brokers may reach an address that this machine does not.
+asio::awaitable<void> CheckOwnAddress(asio::io_context& io, Endpoint advertised) {
+  const absl::StatusOr<HostAddresses> addresses = co_await LookUpHost(io, advertised.host, kOwnAddressTimeout);
+  absl::Status reached = addresses.status();
+  if (reached.ok()) reached = co_await ProbePort(io, *addresses, advertised.port, kOwnAddressTimeout);
+  if (reached.ok() || absl::IsCancelled(reached)) co_return;
+
+  PrintTrouble(absl::StrCat("this broker advertises ", advertised.ToString(), ", which cannot be reached from here (",
+                            reached.message(),
+                            "). The other brokers need it: check advertised.listeners and the network"));
+}
+
+}  // namespace
+
 BrokerRun::BrokerRun(JoinSettings settings, std::string http, std::string role, BrokerTask* task)
     : settings_(std::move(settings)),
       http_address_(std::move(http)),
@@ -92,11 +115,19 @@ asio::awaitable<absl::Status> BrokerRun::Main() {
     StatusSource* const of_task = task_ == nullptr ? nullptr : task_->status();
     SLIP_CO_RETURN_IF_ERROR(http_->Start(of_task == nullptr ? *status_ : *of_task));
   }
+
+  TaskGroup checks(io_);
+  const KraftMemberConfig& member = settings_.member;
+  for (const BrokerListener& listener : member.listeners)
+    if (listener.name == member.inter_broker_listener)
+      checks.Spawn(CheckOwnAddress(io_, {listener.host, listener.port}));
+
   const absl::Status status = co_await TakePart();
   stopped_ = true;
   if (task_runs_) task_->Stop();
   while (task_runs_) co_await task_ended_.Wait();
   co_await member_->Leave(task_ != nullptr && task_->leaves_for_good());
+  co_await checks.WaitForAll();
   co_await broker_->Stop();
   co_return status.ok() ? task_result_ : status;
 }

@@ -2,67 +2,21 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <functional>
 #include <memory>
 #include <utility>
 
 #include "log/status.h"
 #include "session/connection.h"
-#include "session/host_lookup.h"
 #include "session/login/login.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/list_offsets.h"
 #include "session/wire/messages/metadata.h"
 #include "tool/doctor/failed_step.h"
+#include "tool/port_probe.h"
 
 namespace slipstream {
 namespace {
-
-using Tcp = asio::ip::tcp;
-
-// Calls `stop` after `timeout`, unless it is destroyed before.
-class StopAfter {
- public:
-  StopAfter(asio::io_context& io, std::chrono::milliseconds timeout, std::function<void()> stop) : timer_(io, timeout) {
-    timer_.async_wait(
-        [stop = std::move(stop), wanted = std::weak_ptr(wanted_)](const boost::system::error_code& error) {
-          if (!error && !wanted.expired()) stop();
-        });
-  }
-
- private:
-  asio::steady_timer timer_;
-  // The handler may be on its way already when this is destroyed.
-  std::shared_ptr<bool> wanted_ = std::make_shared<bool>(true);
-};
-
-asio::awaitable<absl::StatusOr<HostAddresses>> LookUp(asio::io_context& io, const std::string& host,
-                                                      std::chrono::milliseconds timeout) {
-  HostLookup lookup(io.get_executor());
-  const StopAfter deadline(io, timeout, [&lookup] { lookup.Cancel(); });
-  co_return co_await lookup.Find(host);
-}
-
-// Connects to the first address that responds, and disconnects.
-asio::awaitable<absl::Status> Reach(asio::io_context& io, const HostAddresses& addresses, uint16_t port,
-                                    std::chrono::milliseconds timeout) {
-  absl::Status last = absl::UnavailableError("no address");
-  for (const asio::ip::address& address : addresses) {
-    Tcp::socket socket(io);
-    bool late = false;
-    const StopAfter deadline(io, timeout / addresses.size(), [&] {
-      late = true;
-      socket.close();
-    });
-    const auto [error] = co_await socket.async_connect(Tcp::endpoint(address, port), kAwait);
-    if (!error) co_return absl::OkStatus();
-    last = absl::UnavailableError(late ? "no response" : error.message());
-  }
-  co_return last;
-}
 
 template <class Request>
 absl::Status FindVersion(const Connection& connection, int16_t version_max = Request::kVersionMax) {
@@ -84,7 +38,7 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
   std::vector<Finding>& findings = checkup.findings;
   const std::string name = endpoint.ToString();
   const std::chrono::milliseconds timeout = config.socket_connection_setup_timeout;
-  const absl::StatusOr<HostAddresses> addresses = co_await LookUp(io, endpoint.host, timeout);
+  const absl::StatusOr<HostAddresses> addresses = co_await LookUpHost(io, endpoint.host, timeout);
   if (!addresses.ok() || addresses->empty()) {
     findings.push_back(FailedStep("name",
                                   absl::UnavailableError(absl::StrCat(name, ": ", addresses.status().message())),
@@ -94,7 +48,7 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
   if (const std::string address = addresses->front().to_string(); address != endpoint.host)
     findings.push_back({.check = "name", .text = absl::StrCat(endpoint.host, " is ", address)});
 
-  const absl::Status reached = co_await Reach(io, *addresses, endpoint.port, timeout);
+  const absl::Status reached = co_await ProbePort(io, *addresses, endpoint.port, timeout);
   if (!reached.ok()) {
     findings.push_back(FailedStep("port", Annotate(reached, "cannot connect to " + name),
                                   ": check that the broker runs and listens there, and firewalls between"));
