@@ -69,6 +69,7 @@ ServerConnection::ServerConnection(tcp::socket socket, const tcp::endpoint& clie
 asio::awaitable<absl::Status> ServerConnection::ServeRequests() {
   if (config_.tls && tls_ == nullptr) {
     const absl::Status secured = co_await StartTls();
+    if (absl::IsCancelled(secured)) CloseSocket();  // it left without a byte, as a check of the port does
     if (!closed_ && !secured.ok()) co_return secured;
   }
   has_logged_in_ |= config_.sasl.mechanisms.empty();

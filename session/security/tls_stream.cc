@@ -239,7 +239,10 @@ asio::awaitable<absl::Status> TlsStream::HandshakeWith(const std::string& host, 
 
 asio::awaitable<absl::Status> TlsStream::Accept() {
   SSL_set_accept_state(ssl_.get());
-  co_return co_await Handshake();
+  const absl::Status accepted = co_await Handshake();
+  if (absl::IsUnavailable(accepted) && BIO_number_read(SSL_get_rbio(ssl_.get())) == 0)
+    co_return absl::CancelledError("it left before the TLS handshake");
+  co_return accepted;
 }
 
 std::optional<std::string> TlsStream::PeerSubject() const {

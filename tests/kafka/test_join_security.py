@@ -42,6 +42,7 @@ class JoinOverTlsTest(JoinTestCase):
         ours.produce_transactions("led", [(10, True), (10, False)], "writer")
         self.assertEqual(sum(p["records"] for p in ours.consume("led", isolation="read_committed")), 1510)
         self.assertEqual(member.terminate(), EXIT_DONE, str(member))
+        self.assertNotIn("TLS handshake", member.stderr)  # it checks its own port at the start
         for topic in ("followed", "led"):
             self.assert_same_bytes(topic, self.work / "encrypted")
 
