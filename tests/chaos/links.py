@@ -184,7 +184,7 @@ class Moves:
         self._mirror_back(link, lost, taken_over)
 
     def _mirror_back(self, link: Link, lost: Contents, taken_over: Contents) -> None:
-        """As docs/guides/fail-over.md says. `lost` and `taken_over` are what the old and the new cluster had after `promote`."""
+        """As docs/guides/fail-back.md says. `lost` and `taken_over` are what the old and the new cluster had after `promote`."""
         def of_old() -> Iterator[str]:
             """It has its own records, and then the new cluster's."""
             copy, source = link.read(old), link.read(new)

@@ -103,7 +103,7 @@ class GuidesTest(ProgramTestCase):
             wait_until(west_registry.versions, "the schema in the west")
             guide.skip_section("With a link", LINK)
 
-            with machine.follow("fail-over.md", "With a mirror", "With a link") as failover:
+            with machine.follow("fail-over.md") as failover:
                 failover.skip_section("With a link", LINK)
             for partition in 0, 1:
                 east.put("orders", partition, [("key", value) for value in UNCOPIED])
@@ -114,7 +114,7 @@ class GuidesTest(ProgramTestCase):
         west_registry.set_mode("READWRITE")
         west_registry.register("stock-value", avro("Stock", "shelf"))
 
-        with machine.follow("fail-over.md", "Fail back", "Move the clients back") as guide:
+        with machine.follow("fail-back.md") as guide:
             guide.start("mirror", EXIT_RUNTIME).terminate()
             back = guide.start("common-end")
             back.wait_for_output("2/2 partitions caught up")

@@ -34,9 +34,11 @@ class LinkGuidesTest(TopicsTestCase):
         shutil.rmtree(machine.path("/data/link"))
         self.east.produce("orders", 7, first=1000)
 
-        with machine.follow("fail-over.md", "With a link", "Fail back") as guide:
+        with machine.follow("fail-over.md", "With a link") as guide:
             guide.run("promote", shown=())  # the page shows the output with a link that runs
-            self.west.produce("orders", 20, first=2000)
+        self.west.produce("orders", 20, first=2000)
+
+        with machine.follow("fail-back.md", "Reverse the mirror") as guide:
             back = guide.up_to("mirror") + " --until caught-up"
             self.assertIn("from offset 1000 to 1006 that were never copied", guide.run("mirror", EXIT_RUNTIME, text=back).stderr)
             saving = guide.start("common-end")
