@@ -5,7 +5,7 @@ the program's sources, so it refuses uncommitted changes to them. Docs, tests, s
 If the page then has tables of another commit, other flags or another machine, each of them says so.
 
 Each run is a command of scripts/compare. Its whole output stays in build/compare/results. If one fails, the others still run, and the
-exit code is 1. Without the build, all take about 85 minutes on two cores.
+exit code is 1. Without the build, all take about 70 minutes on two cores.
 """
 
 import argparse
