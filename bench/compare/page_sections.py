@@ -104,7 +104,7 @@ def targets(results: Results) -> str:
             ours, kafka = (row[column].split()[-1] for column in ("ours", "peer"))  # as in "lead 46"
             rows.append([label, row["shape"], ours, kafka, row["JIT %"], row["verdict"]])
 
-    return section("targets", "median of 3. Slipstream is `lead`, or `join` under a Kafka leader with 1,000 busy partitions.",
+    return section("targets", "median of 3. Slipstream is `lead`. Under a Kafka leader it is `join`, with 1,000 busy partitions.",
                    ["figure", "case", "Slipstream", "Kafka", "JIT %", "target"], rows, text_columns=2)
 
 

@@ -23,7 +23,7 @@ class LinkFirstMistakesTest(FirstMistakes, ProgramTestCase):
         link = f"mirror --mode link --source WRONG --target-config {config} --topic-prefix link{node}."
         super().assert_all_say(*arguments, **options | {"commands": [("--source-config", link)]})
 
-    def test_a_broker_warns_only_if_its_own_address_cannot_be_reached(self):
+    def test_a_broker_warns_only_if_its_address_is_unreachable(self):
         closed = self.enterContext(socket.socket())
         closed.bind(("127.0.0.1", 0))
         wrong = f"127.0.0.1:{closed.getsockname()[1]}"

@@ -10,7 +10,7 @@
 namespace slipstream {
 namespace {
 
-TEST(LogDirWatchTest, NamesPlaceAndCauseOnceWhenCheckpointsFailAndOnceWhenTheyRecover) {
+TEST(LogDirWatchTest, ReportsCheckpointFailureAndRecoveryOnceEach) {
   const TempDir dir;
   LogManagerConfig config;
   config.log_dirs = {dir.path()};
