@@ -15,7 +15,7 @@ commonAnnotations: {}
 
 image:
   registry: ""  # global.imageRegistry replaces it, unless the repository starts with a host
-  repository: ""  # default in a published chart: its release's image, which `helm show chart` names; registry replaces its host
+  repository: ""  # required in a clone: where you pushed the image of packaging/Dockerfile
   tag: ""  # default: the chart's appVersion
   digest: ""  # replaces the tag
   pullPolicy: IfNotPresent
