@@ -1,89 +1,189 @@
 # Tests with real Apache Kafka brokers, tools and clients. scripts/test installs them before it calls ctest.
+#
+# Starting a broker takes about 10 CPU seconds. So scripts/test --all runs only a sample of most tables, and
+# scripts/test --long tables runs them whole. A sample has the main path and the cases that guard against lost or forked data.
 file(GLOB modules_left CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
 list(TRANSFORM modules_left REPLACE "\\.py$" "")
 
-# Adds kafka_NAME, which runs the modules, classes or methods that follow, or else test_NAME.py.
-function(slipstream_kafka_test name version cost)
-  set(modules test_${name})
-  if(ARGN)
-    set(modules ${ARGN})
+# Adds kafka_NAME with the label `size`, which is all or long.
+#   MODULES names...      its modules, classes or methods; test_NAME by default
+#   SAMPLE cost names...  adds kafka_NAME_sample with the label all; these cases must pass without the others
+# Classes share a cluster only within one entry: see shares_clusters in harness.py.
+function(slipstream_kafka_test name size version cost)
+  cmake_parse_arguments(PARSE_ARGV 4 test "" "" "MODULES;SAMPLE")
+  if(NOT test_MODULES)
+    set(test_MODULES test_${name})
   endif()
-  slipstream_python_test(kafka_${name} ${cost} MODULES ${modules} LABELS kafka all ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=${version})
-  list(REMOVE_ITEM modules_left ${modules})
+  set(environment SLIPSTREAM_KAFKA_VERSION=${version})
+  slipstream_python_test(kafka_${name} ${cost} MODULES ${test_MODULES} LABELS kafka ${size} ENVIRONMENT ${environment})
+
+  if(test_SAMPLE)
+    list(POP_FRONT test_SAMPLE sample_cost)
+    slipstream_python_test(kafka_${name}_sample ${sample_cost} MODULES ${test_SAMPLE} LABELS kafka all ENVIRONMENT ${environment})
+  endif()
+
+  list(REMOVE_ITEM modules_left ${test_MODULES})
   set(modules_left ${modules_left} PARENT_SCOPE)
 endfunction()
 
-# Plain scripts/test runs this one: a test for each main command.
-slipstream_kafka_test(quick 4.4.0 150)
-slipstream_label_test(kafka_quick kafka slipstream kafka)
-
+# Plain scripts/test runs a test for each main command.
+slipstream_python_test(kafka_quick 75 MODULES test_quick.BackupTest test_quick.FollowTest test_quick.JoinTest
+  LABELS kafka ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.4.0)
+slipstream_python_test(kafka_quick_mirrors 85 MODULES test_quick.LinkTest test_quick.MirrorTest
+  LABELS kafka ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.4.0)
 # This class needs no JVM. The module's other classes belong to scripts/test --long replicas.
 slipstream_python_test(equal_replicas 15 MODULES test_equal_replicas.LeadTest)
-list(REMOVE_ITEM modules_left test_equal_replicas)
+list(REMOVE_ITEM modules_left test_quick test_equal_replicas)
 
-# Clusters of `lead` with Kafka's clients.
-slipstream_kafka_test(cluster 4.1.0 120)
-slipstream_kafka_test(cluster_clients 4.1.0 80)
-slipstream_kafka_test(cluster_topics 4.1.0 5)
+# Our own brokers with Kafka's clients. Here and below, a test has the newest Kafka where the version may matter most.
+slipstream_kafka_test(cluster long 4.1.0 120 SAMPLE 50
+  test_cluster.ClusterThroughKillsTest)
+slipstream_kafka_test(cluster_clients long 4.1.0 80)
+slipstream_kafka_test(cluster_topics all 4.1.0 5)
+slipstream_kafka_test(clients long 4.1.0 60 SAMPLE 15
+  test_clients.ClientsTest.test_confluent_kafka
+  test_clients.ClientsTest.test_kafka_python)
+slipstream_kafka_test(go_broker long 4.4.0 130 SAMPLE 30
+  test_go_broker.GoBrokerTest.test_all_are_killed_and_the_first_returns_empty)
+slipstream_keep_apart(kafka_cluster kafka_cluster_sample kafka_cluster_clients)
 
-# Classes share a cluster only within one process: see shares_clusters in harness.py.
-slipstream_kafka_test(copies 4.1.0 300 test_compaction test_consume test_gap test_lead test_quota test_trouble test_write_modes)
-slipstream_kafka_test(elections 4.1.0 300 test_leader_changes test_log_dir_moves)
-slipstream_kafka_test(link 4.1.0 260 test_quick.LinkTest test_link)
-slipstream_kafka_test(join 4.1.0 320)
-slipstream_kafka_test(clients 4.1.0 60)
-slipstream_kafka_test(controller_model 4.1.0 30)
-slipstream_kafka_test(logins 4.1.0 150)
-slipstream_kafka_test(tiered_source 4.1.0 100)
-slipstream_keep_apart(kafka_cluster kafka_cluster_clients kafka_link kafka_join)
+# follow, consume and produce.
+slipstream_kafka_test(copies long 4.1.0 300
+  MODULES test_compaction test_consume test_gap test_lead test_quota test_trouble test_write_modes
+  SAMPLE 65
+  test_compaction
+  test_consume.ConsumeTest.test_prints_what_the_console_consumer_prints
+  test_gap.GapTest
+  test_lead.LeadTest.test_java_consumer_reads_the_same)
+slipstream_kafka_test(elections long 4.1.0 300
+  MODULES test_leader_changes test_log_dir_moves
+  SAMPLE 85
+  test_leader_changes.LeaderChangesTest.test_unclean_election_to_a_log_that_grew_longer
+  test_log_dir_moves.LogDirMovesTest.test_killed_at_random_moments_of_its_moves)
+slipstream_kafka_test(bad_input long 4.1.0 60 SAMPLE 25
+  test_bad_input.BadInputTest.test_directory_of_somebody_else_stays_as_it_is
+  test_bad_input.BadInputTest.test_stream_cut_or_garbled_midway)
+slipstream_kafka_test(produce long 4.4.0 70 SAMPLE 35
+  test_produce.ProduceTest.test_keys_headers_and_nulls
+  test_produce.ProduceTest.test_transactions_are_seen_whole_or_not_at_all)
 
-# Where the brokers' version may matter most, the tests run with the newest.
-slipstream_kafka_test(backup 4.4.0 120)
-slipstream_kafka_test(restore 4.4.0 80)
-slipstream_kafka_test(restore_append 4.4.0 70)
-slipstream_kafka_test(backup_damage 4.4.0 60)
-slipstream_kafka_test(backup_rights 4.4.0 25)
-slipstream_kafka_test(backup_troubles 4.4.0 100)
-slipstream_kafka_test(boot 4.4.0 70)
-slipstream_kafka_test(hand_over 4.4.0 70)
-slipstream_kafka_test(join_consumers 4.4.0 70)
-slipstream_kafka_test(like_kafka 4.4.0 280 test_like_kafka.MembershipTest test_like_kafka.MissingDiskTest test_like_kafka.ControllerTest)
-slipstream_kafka_test(like_kafka_disks 4.4.0 150 test_like_kafka.FailingDiskTest)
+# Kafka reads our log dirs, and we read Kafka's.
+slipstream_kafka_test(hand_over all 4.4.0 70)
+slipstream_kafka_test(boot long 4.4.0 70)
+slipstream_kafka_test(foreign_log_dir long 4.1.0 100)
+
+# join.
+slipstream_kafka_test(join long 4.1.0 320 SAMPLE 80
+  test_join.JoinTest.test_is_in_the_isr_and_leaves_it
+  test_join.JoinTest.test_takes_the_place_of_a_kafka_broker_and_gives_it_back
+  test_join.LostLogDirTest.test_other_replica_stopped_before)
+slipstream_keep_apart(kafka_join kafka_join_sample)
+slipstream_kafka_test(join_consumers long 4.4.0 70)
+slipstream_kafka_test(join_limits long 4.1.0 60)
+slipstream_kafka_test(join_rules long 4.4.0 70 SAMPLE 20
+  test_join_rules.JoinRulesTest.test_records_are_checked_and_stored_alike)
+slipstream_kafka_test(topic_settings long 4.1.0 60 SAMPLE 30
+  test_topic_settings.TopicSettingsTest.test_join_keeps_what_kafka_keeps)
+slipstream_kafka_test(like_kafka long 4.4.0 280
+  MODULES test_like_kafka.MembershipTest test_like_kafka.MissingDiskTest test_like_kafka.ControllerTest
+  SAMPLE 50
+  test_like_kafka.MembershipTest.test_a_replaced_broker_wakes_up)
+slipstream_kafka_test(like_kafka_disks long 4.4.0 150 MODULES test_like_kafka.FailingDiskTest)
 set_tests_properties(kafka_like_kafka_disks PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" RESOURCE_LOCK disk)
 list(REMOVE_ITEM modules_left test_like_kafka)
-slipstream_kafka_test(join_rules 4.4.0 70)
-slipstream_kafka_test(link_topics 4.4.0 190 test_link_topics test_link_failback test_link_guides test_link_placement test_link_targets)
-slipstream_kafka_test(mirror 4.4.0 130)
-slipstream_kafka_test(mirror_kills 4.4.0 90)
-slipstream_kafka_test(killed_brokers 4.4.0 60)
-slipstream_keep_apart(kafka_killed_brokers)
-slipstream_kafka_test(mirror_maker_files 4.4.0 100)
-slipstream_kafka_test(mirror_topics 4.4.0 70)
-slipstream_kafka_test(moves 4.4.0 200)
-slipstream_kafka_test(produce 4.4.0 70)
-slipstream_kafka_test(go_broker 4.4.0 130)
 
-# Each other file is an entry of its own.
+# mirror.
+slipstream_kafka_test(mirror long 4.4.0 130 SAMPLE 60
+  test_mirror.MirrorTest.test_a_gap_stops_one_partition_and_names_the_range
+  test_mirror.MirrorTest.test_a_group_moves_without_a_gap_and_reads_nothing_twice
+  test_mirror.MirrorTest.test_a_topic_that_was_written_by_others_is_not_touched
+  test_mirror.MirrorTest.test_kills_of_the_mirror_lose_and_double_nothing
+  test_mirror.MirrorTest.test_no_batch_is_skipped_after_the_target_has_forgotten_the_producer)
+slipstream_kafka_test(mirror_topics long 4.4.0 70 SAMPLE 30
+  test_mirror_topics.MirrorTopicsTest.test_swapped_clusters_change_nothing
+  test_mirror_topics.MirrorTopicsTest.test_who_may_read_may_read_the_copy)
+slipstream_kafka_test(mirror_kills long 4.4.0 90)
+slipstream_kafka_test(mirror_maker_files long 4.4.0 100)
+
+# Links and promote.
+slipstream_kafka_test(link long 4.1.0 260
+  MODULES test_quick.LinkTest test_link
+  SAMPLE 65
+  test_link.LinkTest.test_copies_every_byte_and_offset
+  test_link.LinkTest.test_copies_survive_the_loss_of_the_source
+  test_link.LinkTest.test_failback_leaves_records_alone_that_the_source_lacks)
+slipstream_keep_apart(kafka_link kafka_link_sample)
+slipstream_kafka_test(link_topics long 4.4.0 190
+  MODULES test_link_topics test_link_failback test_link_guides test_link_placement test_link_targets
+  SAMPLE 100
+  test_link_topics.PromoteByTopicTest.test_no_start_takes_a_promoted_topic_back
+  test_link_topics.PromoteByTopicTest.test_promote_refuses_what_the_audit_does_not_prove
+  test_link_failback.FailbackTest.test_one_wave_rolls_back_and_the_others_go_on
+  test_link_guides
+  test_link_targets)
+slipstream_kafka_test(link_far long 4.1.0 60)
+slipstream_kafka_test(link_first_mistakes long 4.1.0 60)
+slipstream_kafka_test(controller_model long 4.1.0 30)
+
+# backup and restore.
+slipstream_kafka_test(backup long 4.4.0 120 SAMPLE 40
+  test_backup.BackupTest.test_the_backup_was_identical_to_the_source
+  test_backup.BackupTest.test_the_last_moment_has_all_that_a_running_producer_wrote)
+slipstream_kafka_test(backup_troubles long 4.4.0 100 SAMPLE 60
+  test_backup_troubles.BackupTroublesTest.test_the_moments_before_an_unclean_election_keep_the_lost_records)
+slipstream_kafka_test(backup_damage long 4.4.0 60)
+slipstream_kafka_test(backup_rights all 4.4.0 25)
+slipstream_kafka_test(restore long 4.4.0 80 SAMPLE 40
+  test_restore.RestoreTest.test_deleted_topics_come_back_in_their_cluster)
+slipstream_kafka_test(restore_append long 4.4.0 70)
+
+# Several commands together.
+slipstream_kafka_test(moves long 4.4.0 200 SAMPLE 110
+  test_moves.MoveTest.test_a_link_moves_one_application_after_the_other
+  test_moves.MoveTest.test_a_mirror_moves_all_at_once)
+slipstream_kafka_test(kfake long 4.1.0 60 SAMPLE 20
+  test_kfake.KfakeTest.test_a_mirror_reads_it
+  test_kfake.KfakeTest.test_a_mirror_writes_to_it)
+slipstream_kafka_test(killed_brokers long 4.4.0 60)
+slipstream_keep_apart(kafka_killed_brokers)
+
+# Tiered storage.
+slipstream_kafka_test(tiered_source long 4.1.0 100 SAMPLE 45
+  test_tiered_source.TieredSourceTest.test_a_failing_store_is_tried_again)
+slipstream_kafka_test(tiered long 4.1.0 100 SAMPLE 50
+  test_tiered.TieredTest.test_a_new_replica_goes_on_behind_remote_storage)
+slipstream_kafka_test(join_tiered long 4.1.0 80)
+
+# Authentication and permissions.
+slipstream_kafka_test(logins long 4.1.0 150 SAMPLE 30
+  test_logins.LoginsTest.test_every_command_logs_in)
+slipstream_kafka_test(join_security long 4.1.0 70 SAMPLE 25
+  test_join_security.JoinWithAclsTest)
+slipstream_kafka_test(doctor long 4.1.0 60 SAMPLE 15
+  test_doctor.DoctorTest.test_kafka_as_the_source_of_a_plan
+  test_doctor.DoctorTest.test_rights)
+
+# Each other file is an entry of its own in scripts/test --all. Its cost is a guess.
 foreach(module ${modules_left})
   string(REGEX REPLACE "^test_" "" name ${module})
-  slipstream_kafka_test(${name} 4.1.0 60)
+  slipstream_kafka_test(${name} all 4.1.0 60)
 endforeach()
 
 # Some tests run with other versions too.
-slipstream_kafka_test(older_quick 4.1.0 40 test_quick.FollowTest test_quick.JoinTest)
-slipstream_kafka_test(older_boot 4.1.0 50 test_boot.BootTest.test_kafka_boots_from_a_cleanly_stopped_copy)
-slipstream_kafka_test(older_hand_over 4.1.0 60 test_hand_over.HandOverTest.test_a_new_cluster_begins_with_the_topics_of_a_copy)
-slipstream_kafka_test(older_produce 4.1.0 30 test_produce.ProduceTest.test_transactions_are_seen_whole_or_not_at_all)
-slipstream_kafka_test(oldest_source 3.9.1 70
+slipstream_kafka_test(older_quick long 4.1.0 40 MODULES test_quick.FollowTest test_quick.JoinTest)
+slipstream_kafka_test(older_boot long 4.1.0 50 MODULES test_boot.BootTest.test_kafka_boots_from_a_cleanly_stopped_copy)
+slipstream_kafka_test(older_hand_over long 4.1.0 60 MODULES test_hand_over.HandOverTest.test_a_new_cluster_begins_with_the_topics_of_a_copy)
+slipstream_kafka_test(older_produce long 4.1.0 30 MODULES test_produce.ProduceTest.test_transactions_are_seen_whole_or_not_at_all)
+slipstream_kafka_test(oldest_source long 3.9.1 70 MODULES
   test_follow.FollowTest.test_bytes_are_the_leaders
   test_follow.FollowTest.test_kafka_accepts_our_files)
 # Its producers keep their epoch from one transaction to the next.
-slipstream_kafka_test(oldest_backup_transactions 3.9.1 70 test_quick.BackupTest)
+slipstream_kafka_test(oldest_backup_transactions long 3.9.1 70 MODULES test_quick.BackupTest)
 # Its topics may have settings that later releases removed.
-slipstream_kafka_test(oldest_topic_settings 3.9.1 50
+slipstream_kafka_test(oldest_topic_settings long 3.9.1 50 MODULES
   test_topic_settings.TopicSettingsTest.test_join_keeps_what_kafka_keeps
   test_topic_settings.TopicSettingsTest.test_kafka_keeps_these_records)
-slipstream_kafka_test(newest_source 4.4.0 110
+slipstream_kafka_test(newest_source long 4.4.0 110 MODULES
   test_gap.GapTest.test_restart_policy_continues_at_the_new_start
   test_leader_changes.LeaderChangesTest.test_leaders_killed_while_following_under_load
   test_leader_changes.LeaderChangesTest.test_unclean_election_to_a_log_that_grew_longer)

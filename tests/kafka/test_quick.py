@@ -1,6 +1,7 @@
 """The tests with real Kafka in the default run of scripts/test: one each for backup, follow, join, link and mirror.
 
-They need only Kafka's jars, and share two clusters: a single broker and a pair. A class with other properties would start another."""
+They need only Kafka's jars, and share two clusters: a single broker and a pair. A class with other properties would start another.
+CMakeLists.txt divides the classes between two processes: add a new class there."""
 
 import json
 import random
