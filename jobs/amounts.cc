@@ -1,6 +1,6 @@
 #include "jobs/amounts.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 

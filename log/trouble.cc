@@ -46,7 +46,7 @@ const char* NameOf(TroubleKind kind) {
 }
 
 absl::Status WithTrouble(absl::Status error, std::optional<TroubleKind> kind) {
-  if (kind) error.SetPayload(kTroublePayload, absl::Cord(std::string(1, static_cast<char>(*kind))));
+  if (kind) error.SetPayload(kTroublePayload, absl::Cord(absl::string_view(std::string(1, static_cast<char>(*kind)))));
   return error;
 }
 

@@ -84,7 +84,7 @@ absl::StatusOr<WebTransferResponse> S3Client::Attempt(const S3Request& request) 
     if (verdict == S3Verdict::kFinal || !corrected.insert(verdict).second) {
       const std::string remedy = RemedyForS3Refusal(response, ActionOfS3Request(request).right, credentials.origin);
       absl::Status refused = absl::UnauthenticatedError(absl::StrCat(what, remedy.empty() ? "" : "; ", remedy));
-      refused.SetPayload(kS3CodePayload, absl::Cord(S3ErrorCode(response)));
+      refused.SetPayload(kS3CodePayload, absl::Cord(absl::string_view(S3ErrorCode(response))));
       return refused;
     }
     if (verdict == S3Verdict::kWrongKeys) keys_.Forget();

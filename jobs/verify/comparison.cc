@@ -1,7 +1,7 @@
 #include "jobs/verify/comparison.h"
 
 #include <absl/strings/str_cat.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <memory>

@@ -17,7 +17,7 @@ constexpr absl::string_view kKafkaErrorPayload = "slipstream/kafka-error";
 }  // namespace
 
 absl::Status WithKafkaError(absl::Status status, KafkaError error) {
-  status.SetPayload(kKafkaErrorPayload, absl::Cord(absl::StrCat(static_cast<int>(error))));
+  status.SetPayload(kKafkaErrorPayload, absl::Cord(absl::string_view(absl::StrCat(static_cast<int>(error)))));
   switch (error) {
     case KafkaError::kTopicAuthorizationFailed:
     case KafkaError::kGroupAuthorizationFailed:

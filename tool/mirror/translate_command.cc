@@ -76,7 +76,8 @@ size_t ReplaceByPlaces(SavedOffsets& saved, const OffsetTranslator::Places& plac
   OffsetTranslator::Offsets translated;
   size_t failed = 0;
   for (const auto& [name, offset] : saved.offsets) {
-    const absl::StatusOr<TargetPlace> place = offset < Offset{0} ? TargetPlace{offset, true} : places.at(name);
+    const absl::StatusOr<TargetPlace> unchanged = TargetPlace{offset, true};
+    const absl::StatusOr<TargetPlace>& place = offset < Offset{0} ? unchanged : places.at(name);
     const std::string what = absl::StrCat(name.ToString(), ", offset ", offset.value, ": ");
     if (!place.ok())
       PrintTrouble(absl::StrCat(what, place.status().message()));

@@ -1,7 +1,7 @@
 #include "tool/output/copy_figures.h"
 
 #include <absl/strings/str_cat.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/resource.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "tool/output/eta.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace slipstream {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <absl/strings/string_view.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <cstdio>

@@ -1,7 +1,7 @@
 #include "tool/status/progress_printer.h"
 
 #include <absl/strings/str_cat.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 #include <set>
