@@ -2,6 +2,15 @@ cmake_minimum_required(VERSION 3.25)
 file(STRINGS include/slipstream/version.h version REGEX "define SLIPSTREAM_VERSION_[A-Z]+ [0-9]+$")
 string(REGEX MATCHALL "[0-9]+" version "${version}")
 list(JOIN version "." version)
+
+# Without a build type CMake would not optimize. A plain `cmake -B build` gets the settings of the preset release.
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR AND NOT CMAKE_BUILD_TYPE AND NOT DEFINED ENV{CMAKE_BUILD_TYPE}
+    AND NOT CMAKE_GENERATOR MATCHES Multi-Config)
+  message(STATUS "No CMAKE_BUILD_TYPE is set, so this build is optimized like the preset release")
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug, RelWithDebInfo or None" FORCE)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG" CACHE STRING "The flags of the build type Release")
+  set(levels_by_default ON)
+endif()
 project(slipstream VERSION ${version} LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
@@ -12,12 +21,11 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 option(SLIPSTREAM_TESTS "Build the unit tests and benchmarks" ${PROJECT_IS_TOP_LEVEL})
 option(SLIPSTREAM_UNITY "Compile the files of a folder together: a whole build takes a fraction of the time" ON)
-option(SLIPSTREAM_LEVELS "Optimize by folder, from -O2 to -Og, whatever the build type says" OFF)
+option(SLIPSTREAM_LEVELS "Optimize by folder, from -O2 to -Og, whatever the build type says" ${levels_by_default})
 option(SLIPSTREAM_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(SLIPSTREAM_INSTALL "cmake --install also installs Slipstream, not only the project that contains it" ${PROJECT_IS_TOP_LEVEL})
 set(SLIPSTREAM_SANITIZE "" CACHE STRING "Value for -fsanitize=, empty for none")
 set(SLIPSTREAM_UNGROUPED "" CACHE STRING "Source files to compile one by one, so that a change of them builds quickly")
-set(SLIPSTREAM_EDITED "" CACHE STRING "Further such files, which scripts/build has seen edited")
 
 find_program(CCACHE ccache)
 if(CCACHE AND PROJECT_IS_TOP_LEVEL)
@@ -32,12 +40,12 @@ include(cmake/dependencies.cmake)
 # compiler or library may cause more of them.
 add_library(slipstream_options INTERFACE)
 target_compile_options(slipstream_options INTERFACE
-  -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wunused-result
+  -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wunused-result -Wno-missing-field-initializers
   -fstack-protector-strong
   # For embedders who build a shared library, such as a Python module. Their process has room for our few thread-local bytes.
   -fPIC -ftls-model=initial-exec $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>
   $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-zero-variadic-macro-arguments>
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete -Wno-missing-field-initializers>)
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 if(SLIPSTREAM_UNITY)
   # g++ takes the files that a grouped file includes for headers, and warns of their anonymous namespaces.
   target_compile_options(slipstream_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
@@ -141,6 +149,13 @@ target_sources(slipstream_tool PRIVATE ${PROJECT_BINARY_DIR}/page.cc)
 slipstream_objects_by_level(tool_objects mirror backup link audit kraft controller jobs tool)
 add_executable(slipstream tool/main.cc ${engine_objects} ${tool_objects})
 target_link_libraries(slipstream PRIVATE slipstream_tool slipstream_options)
+
+# The first part of scripts/demo. examples/ builds the same file with an installed Slipstream.
+if(PROJECT_IS_TOP_LEVEL)
+  add_executable(three_brokers EXCLUDE_FROM_ALL examples/three_brokers.cc)
+  target_link_libraries(three_brokers PRIVATE slipstream_embed_replicas slipstream_embed_records slipstream_options)
+endif()
+
 include(GNUInstallDirs)
 set(not_by_default EXCLUDE_FROM_ALL)
 if(SLIPSTREAM_INSTALL)

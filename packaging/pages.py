@@ -252,7 +252,7 @@ def main() -> int:
         print((__doc__ or "").strip())
         return 2
     program, directory = [*sys.argv[3:], sys.argv[1]], Path(sys.argv[2])
-    version = subprocess.run([*program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
+    version = subprocess.run([*program, "--version"], capture_output=True, text=True, check=True).stdout.split()[0]
     whole = read_help(program, "")
     texts = [whole]
     for entry in whole.sections["Subcommands"]:

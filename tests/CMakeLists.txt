@@ -1,14 +1,20 @@
 # One test program per folder under test; a test file mirrors the header it tests.
 #
-# scripts/test selects tests by their labels:
-#   cxx    unit tests and simulators, which --long runs under the sanitizers
-#   all    only --all runs it
-#   kafka  needs a JVM
-#   disk   needs root and loop devices
+# scripts/test selects tests by their labels. A test declares these:
+#   all       only --all runs it
+#   long      only --long tables runs it
+#   quick     --all runs it in the quick build, because it needs a program of unit tests or benchmarks
+#   cxx       unit tests and simulators, which --long runs under the sanitizers
+#   kafka     needs a JVM
+#   disk      needs root and loop devices
 #   bindings  needs Rust and Go
-#   engine    a test of the engine, which plain scripts/test builds and runs first
+# slipstream_add_test derives these:
+#   plain     it has neither all nor long, so plain scripts/test runs it; it also gets the label quick
+#   engine    a plain test of the engine, which is built and run first
+#   release   --all runs it in the optimized build
 #   tests/FOLDER  where the test lies
-# The COST of a test is about the seconds that it takes. ctest starts the most costly tests first.
+#
+# Plain ctest sees the plain tests that need no JVM. With `-C all` it sees those of --all, and with `-C long` every test.
 find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
@@ -18,39 +24,60 @@ if(SLIPSTREAM_SANITIZE)
   set(cxx_test_seconds 7200)
 endif()
 
-# These targets build what a selection of tests runs. So does folder_FOLDER for the tests of a folder that lack the label all.
-add_custom_target(cxx_tests)
-add_custom_target(engine_tests)
-add_custom_target(plain_tests)
+# LABEL_tests builds what the tests with that label run. So does folder_FOLDER for the plain tests of a folder.
+foreach(label cxx engine plain quick release long)
+  add_custom_target(${label}_tests)
+endforeach()
+foreach(label release long)  # some of these tests install the build
+  add_dependencies(${label}_tests slipstream slipstream_c slipstream_follower slipstream_replicas slipstream_state
+    slipstream-link-sim durable_writer print_deliveries)
+endforeach()
 set(engine_programs "^((log|log_crash|throttle|session|fetcher|broker|controller|library|c|sim)_tests|slipstream-sim)$")
 
-# Labels a test with ARGN and with its folder, and has its program built for the selections that include it.
-function(slipstream_label_test name folder program)
-  set(labels ${ARGN} tests/${folder})
-  if(NOT all IN_LIST labels)
-    if(NOT TARGET folder_${folder})
-      add_custom_target(folder_${folder})
-    endif()
-    add_dependencies(folder_${folder} ${program})
-    add_dependencies(plain_tests ${program})
-    if(program MATCHES "${engine_programs}")
-      add_dependencies(engine_tests ${program})
-      list(APPEND labels engine)
-    endif()
-  endif()
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}")
-endfunction()
-
-# Further arguments are the program's. FOLDER is the calling one by default.
-function(slipstream_cxx_test name cost program)
-  cmake_parse_arguments(PARSE_ARGV 3 test "" "FOLDER" "LABELS")
+# Adds a test that runs COMMAND in the repository's root. NEEDS names the targets that it runs. FOLDER is the calling one by default.
+# `cost` is about the seconds that it takes: ctest starts the most costly tests first.
+function(slipstream_add_test name cost)
+  cmake_parse_arguments(PARSE_ARGV 2 test "" "FOLDER;TIMEOUT" "COMMAND;NEEDS;LABELS;ENVIRONMENT")
   if(NOT test_FOLDER)
     get_filename_component(test_FOLDER ${CMAKE_CURRENT_SOURCE_DIR} NAME)
   endif()
-  add_dependencies(cxx_tests ${program})
-  add_test(NAME ${name} COMMAND ${program} ${test_UNPARSED_ARGUMENTS})
-  slipstream_label_test(${name} ${test_FOLDER} ${program} cxx ${test_LABELS})
-  set_tests_properties(${name} PROPERTIES COST ${cost} TIMEOUT ${cxx_test_seconds})
+
+  set(labels ${test_LABELS} tests/${test_FOLDER})
+  if(NOT all IN_LIST labels AND NOT long IN_LIST labels)
+    list(APPEND labels plain quick)
+    if(test_NEEDS MATCHES "${engine_programs}")
+      list(APPEND labels engine)
+    endif()
+    if(NOT TARGET folder_${test_FOLDER})
+      add_custom_target(folder_${test_FOLDER})
+    endif()
+    add_dependencies(folder_${test_FOLDER} ${test_NEEDS})
+  elseif(all IN_LIST labels AND NOT quick IN_LIST labels)
+    list(APPEND labels release)
+  endif()
+
+  foreach(label ${labels})
+    if(TARGET ${label}_tests)
+      add_dependencies(${label}_tests ${test_NEEDS})
+    endif()
+  endforeach()
+
+  set(seen_with "")
+  if(long IN_LIST labels)
+    set(seen_with CONFIGURATIONS long)
+  elseif(all IN_LIST labels OR kafka IN_LIST labels)
+    set(seen_with CONFIGURATIONS all long)
+  endif()
+  add_test(NAME ${name} COMMAND ${test_COMMAND} ${seen_with} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES COST ${cost} TIMEOUT ${test_TIMEOUT} LABELS "${labels}" ENVIRONMENT "${test_ENVIRONMENT}")
+endfunction()
+
+# Further arguments are the program's, and then FOLDER and LABELS.
+function(slipstream_cxx_test name cost program)
+  cmake_parse_arguments(PARSE_ARGV 3 test "" "FOLDER" "LABELS")
+  slipstream_add_test(${name} ${cost} COMMAND ${program} ${test_UNPARSED_ARGUMENTS} NEEDS ${program}
+    FOLDER ${test_FOLDER} LABELS cxx ${test_LABELS} TIMEOUT ${cxx_test_seconds})
+  set_tests_properties(${name} PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
   if(SLIPSTREAM_SANITIZE STREQUAL thread)
     set_tests_properties(${name} PROPERTIES ENVIRONMENT TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/support/tsan.supp)
   endif()
@@ -71,9 +98,8 @@ function(slipstream_python_test name cost)
   math(EXPR seconds "600 + 3 * ${cost}")
   math(EXPR own_seconds "${seconds} - 40")  # the test ends its processes before ctest kills it
   list(APPEND test_ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:slipstream> SLIPSTREAM_TEST_SECONDS=${own_seconds})
-  add_test(NAME ${name} COMMAND ${test_PYTHON} -B -m unittest -v ${test_MODULES} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  slipstream_label_test(${name} ${package} slipstream ${test_LABELS})
-  set_tests_properties(${name} PROPERTIES COST ${cost} TIMEOUT ${seconds} ENVIRONMENT "${test_ENVIRONMENT}")
+  slipstream_add_test(${name} ${cost} COMMAND ${test_PYTHON} -B -m unittest -v ${test_MODULES} NEEDS slipstream
+    LABELS ${test_LABELS} TIMEOUT ${seconds} ENVIRONMENT ${test_ENVIRONMENT})
 endfunction()
 
 # Lets only one of these tests run at a time. It is for tests that load all cores with compilers, and for those that such a load
@@ -84,7 +110,7 @@ endfunction()
 
 # Most tests run their code once, and optimizing it would take longer than running it.
 set(unoptimized -O0 -U_FORTIFY_SOURCE)
-slipstream_declare_level(O0 FLAGS ${unoptimized} HEADERS <cmake/precompiled_engine.h> <gmock/gmock.h> <gtest/gtest.h> LIBRARIES GTest::gmock)
+slipstream_declare_level(tests FLAGS ${unoptimized} HEADERS <cmake/precompiled_engine.h> <gmock/gmock.h> <gtest/gtest.h> LIBRARIES GTest::gmock)
 
 # The only file that knows where the sources are, so that a compiler cache serves other clones too.
 set(test_data ${CMAKE_CURRENT_SOURCE_DIR}/support/test_data.cc)
@@ -92,7 +118,7 @@ set_source_files_properties(${test_data} PROPERTIES
   COMPILE_DEFINITIONS SLIPSTREAM_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}" SKIP_PRECOMPILE_HEADERS ON)
 set(test_run ${CMAKE_CURRENT_SOURCE_DIR}/support/run.cc)
 add_library(slipstream_test_base STATIC ${test_run} ${test_data})
-slipstream_use_level(slipstream_test_base O0)
+slipstream_use_level(slipstream_test_base tests)
 target_link_libraries(slipstream_test_base PUBLIC slipstream_log slipstream_options GTest::gmock)
 
 # Optimized, because the simulators and the crash tests spend their time in it.
@@ -112,13 +138,13 @@ function(slipstream_test_program name cost)
   if(test_OPTIMIZED)
     slipstream_use_level(${name}_tests O1)
   else()
-    slipstream_use_level(${name}_tests O0)
+    slipstream_use_level(${name}_tests tests)
   endif()
 
   set(filter "")
   if(slow_in_${name})
     list(JOIN slow_in_${name} ":" slow)
-    slipstream_cxx_test(${name}_slow 60 ${name}_tests --gtest_filter=${slow} FOLDER ${test_FOLDER} LABELS all)
+    slipstream_cxx_test(${name}_slow 60 ${name}_tests --gtest_filter=${slow} FOLDER ${test_FOLDER} LABELS all quick)
     set(filter --gtest_filter=-${slow})
   endif()
   slipstream_cxx_test(${name} ${cost} ${name}_tests ${filter} FOLDER ${test_FOLDER})
@@ -158,24 +184,6 @@ target_compile_options(c_tests PRIVATE ${unoptimized})
 target_link_libraries(c_tests PRIVATE slipstream_c slipstream_options GTest::gmock GTest::gtest_main)
 slipstream_cxx_test(c 10 c_tests FOLDER c)
 
-# Consumer groups once more, with the address sanitizer: their requests wait for each other, and keep references meanwhile.
-# Only what uses the groups is compiled for it, in one file. Since 2023 abseil's hash tables have another layout with the sanitizer, and
-# the system's library is built without.
-if(NOT SLIPSTREAM_SANITIZE AND absl_VERSION VERSION_LESS 20230125)
-  file(GLOB groups CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/broker/groups/*.cc ${PROJECT_SOURCE_DIR}/log/state/heap_*.cc
-    ${PROJECT_SOURCE_DIR}/log/state/state_*.cc
-    ${CMAKE_CURRENT_SOURCE_DIR}/broker/groups/*_test.cc)
-  slipstream_group_sources(grouped groups_sanitized_tests ${groups} ${PROJECT_SOURCE_DIR}/broker/partition/delayed_operation.cc
-    ${PROJECT_SOURCE_DIR}/broker/partition/timing_wheel.cc ${test_run})
-  add_executable(groups_sanitized_tests ${grouped} ${test_data})
-  target_compile_options(groups_sanitized_tests PRIVATE -fsanitize=address -fno-omit-frame-pointer ${unoptimized})
-  # Abseil's trees have another layout with the sanitizer too. So the state backend is compiled once more, and used instead of the library's.
-  target_link_options(groups_sanitized_tests PRIVATE -fsanitize=address -Wl,--allow-multiple-definition)
-  target_link_libraries(groups_sanitized_tests PRIVATE slipstream_session slipstream_options GTest::gmock GTest::gtest_main)
-  slipstream_cxx_test(groups_sanitized 1 groups_sanitized_tests FOLDER broker LABELS all)
-  set_tests_properties(groups_sanitized PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)
-endif()
-
 add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(kafka)
@@ -205,7 +213,7 @@ add_subdirectory(threads)
 add_subdirectory(verify)
 
 # tests/embed is a project of its own, which uses an installed Slipstream.
-add_test(NAME embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR} installed)
-add_test(NAME embed_rest COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR} rest)
-set_tests_properties(embed embed_rest PROPERTIES COST 60 TIMEOUT 900 LABELS "all;tests/embed")
+set(embed_test FOLDER embed LABELS all TIMEOUT 900 NEEDS slipstream COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR})
+slipstream_add_test(embed 60 ${embed_test} installed)
+slipstream_add_test(embed_rest 60 ${embed_test} rest)
 slipstream_keep_apart(embed embed_rest)

@@ -406,12 +406,18 @@ ExitCode Run(CommandLine& chosen) {
   return ExitCodeOf(status);
 }
 
+#ifdef __OPTIMIZE__
+constexpr char kVersionLine[] = SLIPSTREAM_VERSION;
+#else
+constexpr char kVersionLine[] = SLIPSTREAM_VERSION " (not optimized: a build for trying and testing)";
+#endif
+
 }  // namespace
 
 int RunSlipstream(int argc, char** argv) {
   EndOnUncaughtRefusal();
   CLI::App app("Copies Kafka topics to files, to object storage, or to another cluster.", "slipstream");
-  app.set_version_flag("-v,--version", SLIPSTREAM_VERSION);
+  app.set_version_flag("-v,--version", kVersionLine);
   app.set_help_all_flag("--help-all", "Print every flag and setting and exit");
   app.footer(kProgramExamples);
   app.require_subcommand(1);

@@ -47,8 +47,6 @@ jobs:
       - name: Run every check and test
         run: |
           git config --global --add safe.directory "$PWD"  # another user's, seen from the container
-          # One test has the address sanitizer of g++ 12, which does not start with the 32 random address bits of Ubuntu's kernel.
-          echo 28 > /proc/sys/vm/mmap_rnd_bits
           export XDG_CACHE_HOME=$PWD/build/cache CCACHE_MAXSIZE=2G
           .ci/run
       - name: Install the package in a fresh Debian

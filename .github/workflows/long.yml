@@ -9,13 +9,25 @@ permissions:
   contents: read
 
 jobs:
+  parts:
+    runs-on: ubuntu-24.04
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          source scripts/long-parts.sh
+          echo "names=$(long_parts | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+
   long:
+    needs: parts
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
-        part: [asan, tsan, frozen, mutants, sabotage, endurance, chaos, dns, jobs, schemas, fuzz, soak, chart, release, demo]
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
     container:
       image: debian:12
       # --privileged: for io_uring, which Docker blocks by default, the loop device of the soak run, and the mounts of chart and release.
@@ -28,13 +40,13 @@ jobs:
       - name: Install git, and zstd for the cache
         run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
-      - if: matrix.part == 'dns' || matrix.part == 'schemas' || matrix.part == 'soak'
-        uses: actions/setup-go@v5  # the newest franz-go needs a newer Go than Debian 12 has
+        with:
+          fetch-depth: 0  # some parts build an older commit
+      - uses: actions/setup-go@v5  # the newest franz-go needs a newer Go than Debian 12 has
         with:
           go-version: "1.26"
           cache: false
-      - if: matrix.part == 'chart' || matrix.part == 'release'
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - name: Compiler cache, Kafka and the fuzzers' inputs

@@ -24,7 +24,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 KEY_ID, SECRET, REGION = "slipstream-test", "slipstream-test-secret", "us-east-1"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream"
 UPLOAD = re.compile(r".+-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")  # the server's name for a file that it still writes
-STORE_TESTS = os.environ.get("SLIPSTREAM_BACKUP_TESTS", ROOT / "build" / "release" / "backup_tests")
+STORE_TESTS = os.environ.get("SLIPSTREAM_BACKUP_TESTS", ROOT / "build" / "quick" / "backup_tests")
 
 
 def install() -> pathlib.Path:

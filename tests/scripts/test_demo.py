@@ -20,7 +20,7 @@ class DemoTest(unittest.TestCase):
         self.assert_refused("--cluster", "--size", "1M", because="--size does not work with --cluster")
 
     def test_the_files_of_an_earlier_demo_are_kept(self):
-        for part in ("leader", "target", "broker1"):
+        for part in ("replicas", "leader", "target", "broker1"):
             with tempfile.TemporaryDirectory() as directory:
                 (Path(directory) / part).mkdir()
                 self.assert_refused("--dir", directory, because="holds an earlier demo")

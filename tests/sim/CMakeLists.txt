@@ -11,6 +11,13 @@ function(slipstream_simulator_program program main library)
   slipstream_use_level(${program} O1)
 endfunction()
 
+# Plain scripts/test runs the first tenth of the seeds, because its build is not optimized. --all runs all of them.
+function(slipstream_seeds name cost count)  # then the simulator and its flags
+  math(EXPR tenth "${count} / 10")
+  slipstream_cxx_test(${name}_sample ${cost} ${ARGN} --seed 1 --count ${tenth} --quiet)
+  slipstream_cxx_test(${name} ${cost} ${ARGN} --seed 1 --count ${count} --quiet LABELS all)
+endfunction()
+
 slipstream_simulator(sim ${CMAKE_CURRENT_SOURCE_DIR} slipstream_test_support)
 slipstream_simulator(sim_cluster ${CMAKE_CURRENT_SOURCE_DIR}/cluster slipstream_sim slipstream_controller slipstream_embed_replicas)
 slipstream_simulator_program(slipstream-sim main.cc slipstream_sim_cluster)
@@ -22,12 +29,12 @@ slipstream_simulator(sim_mirror ${CMAKE_CURRENT_SOURCE_DIR}/mirror slipstream_mi
 slipstream_simulator_program(slipstream-mirror-sim mirror/main.cc slipstream_sim_mirror)
 slipstream_test_program(sim_mirror 5 OPTIMIZED SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/mirror/simulation_test.cc LIBRARIES slipstream_sim_mirror)
 
-slipstream_cxx_test(sim_seeds 20 slipstream-sim --seed 1 --count 300 --quiet)
-slipstream_cxx_test(sim_cluster_seeds 20 slipstream-sim --cluster --seed 1 --count 200 --quiet)
+slipstream_seeds(sim_seeds 20 300 slipstream-sim)
+slipstream_seeds(sim_cluster_seeds 20 200 slipstream-sim --cluster)
 # A diverged log ends at its leader's log start, and its broker is elected as soon as it joins the ISR.
 slipstream_cxx_test(sim_cluster_diverged_at_log_start 1 slipstream-sim --cluster --seed 10916 --quiet)
-slipstream_cxx_test(sim_mirror_seeds 20 slipstream-mirror-sim --seed 1 --count 150 --quiet)
-slipstream_cxx_test(sim_mirror_sharing_seeds 10 slipstream-mirror-sim --sharing --seed 1 --count 30 --quiet)
+slipstream_seeds(sim_mirror_seeds 20 150 slipstream-mirror-sim)
+slipstream_seeds(sim_mirror_sharing_seeds 10 30 slipstream-mirror-sim --sharing)
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
 
@@ -35,7 +42,7 @@ slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691
 slipstream_simulator(sim_link ${CMAKE_CURRENT_SOURCE_DIR}/link slipstream_sim slipstream_sim_mirror slipstream_link)
 slipstream_simulator_program(slipstream-link-sim link/main.cc slipstream_sim_link)
 slipstream_cxx_test(sim_link_scenes 1 slipstream-link-sim --scenes)
-slipstream_cxx_test(sim_link_seeds 5 slipstream-link-sim --seed 1 --count 100 --quiet)
+slipstream_seeds(sim_link_seeds 5 100 slipstream-link-sim)
 # promote names a partition that the source has added to a promoted topic.
 foreach(seed 850 1249 1435 13450)
   slipstream_cxx_test(sim_link_promoted_topic_grows_${seed} 1 slipstream-link-sim --seed ${seed} --quiet)

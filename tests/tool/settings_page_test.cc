@@ -20,7 +20,7 @@ TEST(SettingsPageTest, TheManualHasWhatTheProgramPrints) {
   ASSERT_NE(at, std::string::npos);
   // The manual leaves the settings of `lead`, `produce` and `consume`, which come last, to --help-all.
   EXPECT_EQ(manual->substr(at), page.substr(0, page.find("\n## Settings of `lead`")))
-      << "write it again: sed -i '/^<!-- Printed/,$d' docs/reference/settings.md; build/release/slipstream settings | "
+      << "write it again: sed -i '/^<!-- Printed/,$d' docs/reference/settings.md; build/quick/slipstream settings | "
          "sed '/^## Settings of .lead/,$d' | head -n -1 >> docs/reference/settings.md";
 }
 

@@ -1,0 +1,207 @@
+# shellcheck shell=bash
+# The parts of `scripts/test --long`, which sources this file. A function part_NAME is a part, and the comment above it is its help.
+# The nightly workflow takes its jobs from these names.
+
+long_parts() { sed -n 's/^part_\([a-z]*\)() .*/\1/p' "${BASH_SOURCE[0]}"; }
+describe_long_parts() {
+  awk '/^# / { text = text (text ? "\n             " : "") substr($0, 3); next }
+       /^part_/ { gsub(/^part_|\(.*/, ""); printf "  %-10s %s\n", $0, text }
+       { text = "" }' "${BASH_SOURCE[0]}"
+}
+
+unittest() { python3 -B -m unittest -v "$@"; }
+program_and_kafka() {  # VERSION...
+  scripts/setup build kafka
+  install_kafka "$@"
+  scripts/build release slipstream
+}
+install_kubernetes() {
+  local home=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/kubernetes
+  [[ -x $home/bin/kube-apiserver ]] || micromamba create -y -q -p "$home" -c conda-forge kubernetes-helm kubernetes-server kubernetes-client etcd
+  PATH=$PATH:$home/bin
+}
+install_rust() {  # Debian 12's Rust is too old for the crate
+  local home=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/rust
+  [[ -x $home/bin/cargo ]] || micromamba create -y -q -p "$home" -c conda-forge rust
+  export PATH=$PATH:$home/bin CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc
+}
+build_older() {
+  [[ -z ${SLIPSTREAM_OLDER:-} ]] || return 0
+  mkdir -p build/older
+  git archive fc9cbe7a | tar -x -C build/older
+  (cd build/older && cmake --preset release -DSLIPSTREAM_TESTS=OFF && cmake --build build/release --target slipstream)
+  export SLIPSTREAM_OLDER=$PWD/build/older/build/release/slipstream
+}
+
+# the whole tables and client suites of which --all runs a sample, most of them on real Kafka; -R selects some; needs Go 1.26
+part_tables() {
+  scripts/setup test
+  build_and_fetch fetch_for_all release long_tests
+  run_ctest release -C long -L '^long$'
+}
+
+# the C++ tests and simulators under AddressSanitizer and UndefinedBehaviorSanitizer; --asan is short for it
+part_asan() {
+  scripts/build asan cxx_tests
+  run_ctest asan -C long -L '^cxx$'
+}
+
+# the same under ThreadSanitizer; also mirror, backup, restore and three brokers of join with four threads
+part_tsan() {
+  scripts/build tsan cxx_tests slipstream
+  run_ctest tsan -C long -L '^cxx$'
+  TSAN_OPTIONS=halt_on_error=1 run_ctest tsan -C long -R '^(copy_threads|mirror_on_threads)$'
+  scripts/setup kafka
+  install_kafka 4.1.0
+  SLIPSTREAM=build/tsan/slipstream TSAN_OPTIONS=suppressions=$PWD/tests/support/tsan.supp unittest tests.threads.long_races
+}
+
+# while one log dir of join is frozen, the other serves clients and changes leaders; needs root and loop devices
+part_frozen() {
+  scripts/setup disk
+  program_and_kafka 4.1.0
+  unittest tests.threads.long_frozen_disk
+}
+
+# the simulators and the table of sabotage must find each mistake in tests/sim/mutants
+part_mutants() {
+  scripts/setup build
+  tests/sim/mutants/run --quick
+}
+
+# the whole table of tests/sabotage, 60 of its cells for lead on real Kafka, and 200 pairs of acts;
+# each kind of damage to each kind of object in a backup, through each command
+part_sabotage() {
+  local failed=0
+  program_and_kafka 4.1.0
+  scripts/build release slipstream_c
+  python3 -B -m tests.sabotage lead || failed=1
+  python3 -B -m tests.sabotage kafka || failed=1
+  python3 -B -m tests.sabotage lead-on-kafka --count 60 || failed=1
+  python3 -B -m tests.sabotage pairs --count 200 || failed=1
+  unittest tests.backup.long_damage || failed=1
+  return "$failed"
+}
+
+# mirror, link and backup raise no false alarm in three runs of SLIPSTREAM_ENDURANCE_MINUTES (20) with real Kafka
+part_endurance() {
+  program_and_kafka 2.4.1 4.1.0
+  unittest tests.sabotage.endurance
+}
+
+# all commands under random faults on real Kafka: SLIPSTREAM_CHAOS_SEEDS (10) seeds of three minutes;
+# and promote with each of three Kafka brokers killed
+part_chaos() {
+  local failed=0
+  program_and_kafka 4.1.0
+  unittest tests.chaos.long_broker_down || failed=1
+  python3 -B -m tests.chaos --seed "$RANDOM" --count "${SLIPSTREAM_CHAOS_SEEDS:-10}" || failed=1
+  return "$failed"
+}
+
+# what running clients of three libraries do when a name moves to a promoted link's target;
+# needs user namespaces and Go 1.26
+part_dns() {
+  scripts/setup test
+  program_and_kafka 4.1.0 4.4.0
+  unittest tests.kafka.long_dns_failover
+}
+
+# Flink, Spark and a sink of Connect move with their checkpoints and offsets, by a link and by a mirror;
+# fetches 440 MB of jars
+part_jobs() {
+  program_and_kafka 4.4.0
+  unittest tests.kafka.long_stream_jobs
+}
+
+# an application with Avro, a group and transactions moves by the guide between two clusters with ACLs, by a
+# mirror and by a link; needs Go 1.26
+part_move() {
+  scripts/setup test
+  program_and_kafka 4.1.0
+  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.kafka.long_whole_move
+}
+
+# returning replicas and deleted records: on Kafka, with join beside it, and with one broker of an older commit,
+# which it builds unless SLIPSTREAM_OLDER names that program
+part_replicas() {
+  program_and_kafka 4.4.0
+  build_older
+  SLIPSTREAM_KAFKA_VERSION=4.4.0 unittest tests.kafka.test_equal_replicas
+}
+
+# join and a link in a cluster with the first metadata.version of Kafka 4.5
+part_level() {
+  program_and_kafka 4.4.0
+  unittest tests.kafka.long_metadata_level
+}
+
+# mirror, restore and link store the notes of 10,000 topics with long names on real Kafka, and resume what that
+# older commit began; each spelling of a selection in a link and in promote
+part_notes() {
+  program_and_kafka 4.1.0
+  build_older
+  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.kafka.long_older_copies tests.kafka.long_link_selections tests.kafka.long_many_notes
+}
+
+# join and a link name what limits them, with real Kafka; follow and restore name a slow disk
+part_waits() {
+  scripts/setup disk
+  program_and_kafka 4.1.0
+  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.kafka.long_slow_parts
+}
+
+# 2,000 requests of restore and consume agree with a model
+part_restores() {
+  scripts/setup build
+  scripts/build release slipstream
+  SLIPSTREAM_RESTORE_HISTORIES=50 unittest tests.restore.test_model
+}
+
+# 5,000 versions of schemas are copied through kills and 429s, and a link promotes with schemas; needs Go 1.26
+part_schemas() {
+  scripts/setup test
+  program_and_kafka 4.1.0
+  SLIPSTREAM_TEST_SCHEMAS=5000 unittest tests.schemas.test_copy tests.kafka.long_link_schemas
+}
+
+# doctor, mirror, restore and verify between the stand-ins of all hosted services
+part_hosted() {
+  scripts/build release slipstream
+  unittest tests.hosted.long_table
+}
+
+# new inputs for each fuzz target, for a minute each
+part_fuzz() { tests/fuzz/run --seconds 60; }
+
+# kills and power cuts with real Kafka: a run of SLIPSTREAM_SOAK_MINUTES (6), then three of a third of that; needs root
+part_soak() {
+  local minutes=${SLIPSTREAM_SOAK_MINUTES:-6}
+  scripts/setup test
+  build_and_fetch fetch_for_all release slipstream
+  python3 -B -m tests.soak --minutes "$minutes"
+  tests/soak/kills $((minutes * 60 / 3))
+}
+
+# the Helm chart in a real control plane, and its pods against real Kafka; needs root, and helm, kubectl, etcd,
+# kube-apiserver and kube-controller-manager in PATH, or micromamba to install them
+part_chart() {
+  command -v kube-apiserver > /dev/null || install_kubernetes
+  program_and_kafka 4.1.0
+  python3 -B -m tests.backup.s3_server
+  unittest tests/packaging/chart/test_*.py
+}
+
+# the tars of scripts/release work with nothing but glibc 2.28, arm64 under qemu; its deb and rpm install;
+# C, C++ and Rust link its library; needs root and micromamba
+part_release() {
+  scripts/release
+  command -v cargo > /dev/null || install_rust
+  scripts/setup kafka logins
+  install_kafka 4.1.0
+  unittest tests/packaging/release/test_*.py
+  tests/packaging/in_fresh_debian build/dist/slipstream_*_amd64.deb
+}
+
+# scripts/demo installs, builds and runs in a fresh Debian 13; needs root
+part_demo() { scripts/fresh-debian scripts/demo; }
