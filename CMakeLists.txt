@@ -136,8 +136,8 @@ add_library(slipstream_engine INTERFACE)
 target_link_libraries(slipstream_engine INTERFACE slipstream_broker
   $<BUILD_INTERFACE:$<TARGET_NAME_IF_EXISTS:slipstream_state>>
   $<INSTALL_INTERFACE:$<$<TARGET_EXISTS:slipstream::slipstream_state>:slipstream::slipstream_state>>)
-include(cmake/released_headers.cmake)
-target_include_directories(slipstream_engine INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/released>)
+include(cmake/installed_headers.cmake)
+target_include_directories(slipstream_engine INTERFACE $<BUILD_INTERFACE:${forwarders}>)
 add_library(slipstream::slipstream ALIAS slipstream_engine)
 
 # The page that --http serves is a part of the program.

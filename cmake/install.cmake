@@ -21,9 +21,11 @@ install(TARGETS slipstream_c EXPORT slipstreamC
   LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT runtime NAMELINK_COMPONENT library ${not_by_default})
 install(TARGETS slipstream_log slipstream_throttle slipstream_session slipstream_fetcher slipstream_broker slipstream_engine
   EXPORT slipstream ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} ${not_by_default})
-install(DIRECTORY include/slipstream/ ${PROJECT_BINARY_DIR}/released/ log throttle session fetcher broker DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/slipstream
-  ${not_by_default} FILES_MATCHING PATTERN "*.h" REGEX "/(session/admin|fetcher/client)$" EXCLUDE
-  REGEX "/fetcher/source/(subscription|watched_topics|missing_topics|leaderless_watch)[.]h$" EXCLUDE)
+install(DIRECTORY include/slipstream/ ${forwarders}/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/slipstream ${not_by_default} FILES_MATCHING PATTERN "*.h")
+foreach(header ${installed_headers})
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES ${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/slipstream/${folder} ${not_by_default})
+endforeach()
 install(FILES docs/develop/embedding.md docs/develop/c-interface.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 install(DIRECTORY embed/go DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev/embed ${not_by_default})  # go-broker imports it

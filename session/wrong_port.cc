@@ -28,6 +28,10 @@ std::string DescribeWrongPort(const std::array<std::byte, 4>& begin, int32_t siz
                       " expected: is this a Kafka broker?");
 }
 
+std::string DescribeWrongPort(const std::array<std::byte, 4>& begin, int32_t size_max) {
+  return DescribeWrongPort(begin, size_max, SecurityConfig().written_in);
+}
+
 std::string WhatItMayWant(const SecurityConfig& security) {
   if (security.protocol == SecurityProtocol::kPlaintext)
     return "does this port want TLS or SASL? Set security.protocol in " + security.written_in;

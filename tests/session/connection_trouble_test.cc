@@ -40,6 +40,7 @@ TEST_F(ConnectionTest, AWrongPortIsNamedForWhatItIs) {
     std::array<std::byte, 4> bytes;
     std::ranges::transform(std::span(begin).first(4), bytes.begin(), [](int value) { return std::byte(value); });
     EXPECT_THAT(DescribeWrongPort(bytes, 1000, "a --config file"), HasSubstr(what));
+    EXPECT_EQ(DescribeWrongPort(bytes, 1000), DescribeWrongPort(bytes, 1000, "a --config file"));
   }
   script_ = {[&](const RequestHeader&) { return SizePrefix(0x15030300); }};
   ExpectLost(Open(), absl::StatusCode::kDataLoss, "TLS");
