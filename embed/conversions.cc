@@ -9,7 +9,7 @@
 #include "embed/import/import_settings.h"
 #include "embed/status_code.h"
 #include "log/status.h"
-#include "settings/follow_settings.h"
+#include "settings/log_level.h"
 
 namespace slipstream {
 namespace {

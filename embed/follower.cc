@@ -10,7 +10,7 @@
 #include "embed/conversions.h"
 #include "embed/engine.h"
 #include "log/status.h"
-#include "settings/follow_settings.h"
+#include "settings/log_level.h"
 
 namespace slipstream {
 namespace {

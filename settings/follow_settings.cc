@@ -5,16 +5,15 @@
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <limits>
 #include <utility>
 
 #include "fetcher/fetcher_bounds.h"
 #include "fetcher/topic_patterns.h"
-#include "log/debug_log.h"
 #include "log/status.h"
 #include "session/client_bounds.h"
 #include "session/endpoint.h"
+#include "settings/log_level.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
 #include "settings/printable.h"
@@ -529,18 +528,6 @@ std::vector<std::string> HeldUntilRestart(const FollowSettings& running, const F
 std::vector<SettingDescription> DescribeFollowSettings() {
   FollowSettings settings;
   return FollowProperties(settings).Describe();
-}
-
-Setting& AddLogLevelProperty(PropertyTable& table, std::string& level) {
-  return table.AddWord(kLogLevel, kLogLevelHelp, {"info", "debug"}, level);
-}
-
-void ApplyLogLevelOfLibrary(const std::string& level) {
-  if (level != "debug") return;
-
-  SetDebugSink([](absl::string_view line) {
-    (void)std::fputs(absl::StrCat("slipstream: debug: ", Printable(line), "\n").c_str(), stderr);
-  });
 }
 
 }  // namespace slipstream

@@ -14,7 +14,7 @@
 #include "embed/absolute_paths.h"
 #include "fetcher/fetcher_bounds.h"
 #include "log/status.h"
-#include "settings/follow_settings.h"
+#include "settings/log_level.h"
 #include "settings/log_properties.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"

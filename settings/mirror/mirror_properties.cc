@@ -24,6 +24,7 @@
 #include "settings/file_kinds.h"
 #include "settings/follow_settings.h"
 #include "settings/java_properties.h"
+#include "settings/log_level.h"
 #include "settings/mirror/disjoint_topics.h"
 #include "settings/mirror/flow_properties.h"
 #include "settings/mirror/mirror_maker_file.h"

@@ -9,7 +9,7 @@
 
 #include "log/debug_log.h"
 #include "settings/follow_options.h"
-#include "settings/follow_settings.h"
+#include "settings/log_level.h"
 #include "settings/printable.h"
 #include "tool/flag_checks.h"
 #include "tool/output/json_line.h"
