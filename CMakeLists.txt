@@ -27,6 +27,12 @@ option(SLIPSTREAM_INSTALL "cmake --install also installs Slipstream, not only th
 set(SLIPSTREAM_SANITIZE "" CACHE STRING "Value for -fsanitize=, empty for none")
 set(SLIPSTREAM_UNGROUPED "" CACHE STRING "Source files to compile one by one, so that a change of them builds quickly")
 
+# The libraries build without tools/. The program and the tests need it.
+set(has_tools OFF)
+if(EXISTS ${PROJECT_SOURCE_DIR}/tools/CMakeLists.txt)
+  set(has_tools ON)
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE AND PROJECT_IS_TOP_LEVEL)
   # Precompiled headers carry time stamps; without these two ccache never hits.
@@ -67,65 +73,15 @@ endif()
 set(third_party Threads::Threads absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::flat_hash_set
   PkgConfig::URING PkgConfig::ISAL PkgConfig::ZSTD PkgConfig::LZ4 PkgConfig::ZLIB PkgConfig::SNAPPY OpenSSL::SSL OpenSSL::Crypto)
 include(cmake/compiling.cmake)
+include(cmake/installed_headers.cmake)
 
-# One library per folder, which links only folders below it (scripts/check-includes has the order). The files in `parts` are libraries
-# of their own, so that a program can link them without their folder, or the folder without them.
-function(slipstream_folder name)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${name}/*.cc)
-  list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/${name}/main.cc ${parts})
-  slipstream_library(${name} "${sources}" ${ARGN})
-endfunction()
-
-file(GLOB state_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/log/state/rocksdb_*.cc)  # the rest needs no RocksDB
-file(GLOB replicas_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/replicas/*.cc)
-file(GLOB records_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/records/*.cc)
-file(GLOB c_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/c/*.cc)
-set(elections_sources ${PROJECT_SOURCE_DIR}/controller/elections.cc ${PROJECT_SOURCE_DIR}/controller/eligible_replicas.cc
-  ${PROJECT_SOURCE_DIR}/controller/replica_assignment.cc)
-set(description_sources ${PROJECT_SOURCE_DIR}/backup/source_describer.cc ${PROJECT_SOURCE_DIR}/backup/source_description.cc)
-file(GLOB command_settings_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/settings/*/*.cc)  # they need kraft/ and mirror/
-set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${c_sources} ${elections_sources} ${description_sources})
-
-# Ninja compiles targets in this order. The program's own groups are the largest: if they came last, the other cores would wait.
-slipstream_folder(tool slipstream_jobs slipstream_controller)
-slipstream_folder(jobs slipstream_command_settings slipstream_backup slipstream_link fmt absl::time)
-
-slipstream_folder(log Boost::headers ${third_party})
-# What our headers need of whoever includes them.
-target_compile_features(slipstream_log PUBLIC cxx_std_20)
-target_compile_options(slipstream_log PUBLIC $<$<CXX_COMPILER_ID:GNU>:-fcoroutines>)
-target_include_directories(slipstream_log PUBLIC
-  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:include/slipstream>)
-target_compile_definitions(slipstream_log PUBLIC
-  BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
-  BOOST_ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16)  # a fetch is as many coroutines deep: their memory is used again
-# Boost does this on x86 only. Elsewhere it deletes its thread-local key at exit, under threads that still run.
-if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|i.86)$")
-  target_compile_definitions(slipstream_log PUBLIC BOOST_ASIO_HAS_THREAD_KEYWORD_EXTENSION=1)
+# One library per folder, which links only folders below it: scripts/check-includes has the order.
+# Ninja compiles them in the order of these lines. The largest come first, or else the other cores would wait for them at the end.
+if(has_tools)
+  add_subdirectory(tools)
 endif()
-
-slipstream_folder(throttle slipstream_log)
-slipstream_folder(session slipstream_log PkgConfig::PUGIXML)
-slipstream_folder(fetcher slipstream_session slipstream_throttle PkgConfig::PCRE2)
-if(ROCKSDB_FOUND)
-  slipstream_library(state "${state_sources}" slipstream_log PkgConfig::ROCKSDB)
-endif()
-slipstream_folder(broker slipstream_fetcher)
-slipstream_library(elections "${elections_sources}" slipstream_session)
-slipstream_folder(controller slipstream_broker slipstream_elections absl::time)
-slipstream_folder(kraft slipstream_broker)
-slipstream_folder(audit slipstream_fetcher)  # the libraries contain it, so it uses no fmt
-slipstream_folder(mirror slipstream_audit)
-slipstream_folder(link slipstream_mirror slipstream_kraft)
-slipstream_library(description "${description_sources}" slipstream_broker)
-slipstream_folder(backup slipstream_description slipstream_audit)
-slipstream_folder(settings slipstream_fetcher)
-slipstream_library(command_settings "${command_settings_sources}" slipstream_settings slipstream_kraft slipstream_mirror)
-slipstream_folder(embed slipstream_settings slipstream_audit slipstream_description)
-slipstream_library(embed_replicas "${replicas_sources}" slipstream_settings slipstream_broker slipstream_elections)
-slipstream_library(embed_records "${records_sources}" slipstream_log)
-foreach(library slipstream_embed slipstream_embed_replicas slipstream_embed_records)
-  target_include_directories(${library} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
+foreach(folder broker session fetcher log embed controller audit settings throttle)
+  add_subdirectory(${folder})
 endforeach()
 slipstream_objects_by_level(engine_objects log throttle session fetcher broker)
 include(cmake/public_libraries.cmake)
@@ -136,19 +92,7 @@ add_library(slipstream_engine INTERFACE)
 target_link_libraries(slipstream_engine INTERFACE slipstream_broker
   $<BUILD_INTERFACE:$<TARGET_NAME_IF_EXISTS:slipstream_state>>
   $<INSTALL_INTERFACE:$<$<TARGET_EXISTS:slipstream::slipstream_state>:slipstream::slipstream_state>>)
-include(cmake/installed_headers.cmake)
-target_include_directories(slipstream_engine INTERFACE $<BUILD_INTERFACE:${forwarders}>)
 add_library(slipstream::slipstream ALIAS slipstream_engine)
-
-# The page that --http serves is a part of the program.
-set(page ${PROJECT_SOURCE_DIR}/tool/http/page.html)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})
-file(READ ${page} SLIPSTREAM_STATUS_PAGE)
-configure_file(tool/http/page.cc.in ${PROJECT_BINARY_DIR}/page.cc @ONLY)
-target_sources(slipstream_tool PRIVATE ${PROJECT_BINARY_DIR}/page.cc)
-slipstream_objects_by_level(tool_objects mirror backup link audit kraft controller jobs tool)
-add_executable(slipstream tool/main.cc ${engine_objects} ${tool_objects})
-target_link_libraries(slipstream PRIVATE slipstream_tool slipstream_options)
 
 # The first part of scripts/demo. examples/ builds the same file with an installed Slipstream.
 if(PROJECT_IS_TOP_LEVEL)
@@ -162,12 +106,18 @@ if(SLIPSTREAM_INSTALL)
   set(not_by_default)
 endif()
 include(cmake/install.cmake)
-install(TARGETS slipstream RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program ${not_by_default})
-if(PROJECT_IS_TOP_LEVEL AND NOT SLIPSTREAM_SANITIZE)
-  include(packaging/package.cmake)
+
+if(has_tools)
+  slipstream_objects_by_level(tool_objects mirror backup link audit kraft controller restore verify common tool)
+  add_executable(slipstream tools/main.cc ${engine_objects} ${tool_objects})
+  target_link_libraries(slipstream PRIVATE slipstream_tool slipstream_options)
+  install(TARGETS slipstream RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program ${not_by_default})
+  if(PROJECT_IS_TOP_LEVEL AND NOT SLIPSTREAM_SANITIZE)
+    include(packaging/package.cmake)
+  endif()
 endif()
 
-if(SLIPSTREAM_TESTS)
+if(SLIPSTREAM_TESTS AND has_tools)
   enable_testing()
   add_subdirectory(tests)
   add_subdirectory(bench)

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "audit/move_step.h"
-#include "log/trouble.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 

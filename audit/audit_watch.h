@@ -10,8 +10,8 @@
 
 #include "audit/audit_report.h"
 #include "fetcher/follow_notice.h"
-#include "log/async_event.h"
-#include "log/task_group.h"
+#include "log/base/async_event.h"
+#include "log/base/task_group.h"
 
 namespace slipstream {
 

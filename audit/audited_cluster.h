@@ -10,10 +10,10 @@
 
 #include "audit/facts.h"
 #include "fetcher/client/partition_reader.h"
-#include "log/async_event.h"
-#include "log/task_group.h"
+#include "log/base/async_event.h"
+#include "log/base/task_group.h"
 #include "session/admin/admin.h"
-#include "session/retries.h"
+#include "session/client/retries.h"
 
 namespace slipstream {
 

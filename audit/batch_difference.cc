@@ -6,10 +6,10 @@
 #include <array>
 #include <cstring>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 
-#include "log/compression.h"
-#include "log/record.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
 
 namespace slipstream {
 namespace {

@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
-#include "log/offset.h"
-#include "log/record_batch.h"
-#include "log/topic_partition.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "log/offset.h"
-#include "log/record_batch.h"
-#include "log/topic_partition.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "audit/facts.h"
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

@@ -9,7 +9,7 @@
 
 #include "audit/deletion_rules.h"
 #include "fetcher/client/committed_batches.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -15,8 +15,8 @@
 
 #include "audit/expected_copy.h"
 #include "audit/move_step.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 
 namespace slipstream {
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
 #include "session/wire/messages/describe_groups.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "fetcher/client/selection.h"
-#include "session/cluster_metadata.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

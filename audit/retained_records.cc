@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "fetcher/client/committed_batches.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/admin/broker_connections.h"
 
 namespace slipstream {

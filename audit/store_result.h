@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

@@ -7,7 +7,7 @@
 #include "audit/named_topics.h"
 #include "fetcher/client/same_topic.h"
 #include "fetcher/client/topic_filter.h"
-#include "session/retries.h"
+#include "session/client/retries.h"
 
 namespace slipstream {
 namespace {

@@ -3,9 +3,9 @@
 
 #include <filesystem>
 
-#include "log/checkpoint_file.h"
+#include "log/dir/checkpoint_file.h"
+#include "log/dir/log_directory.h"
 #include "log/io/blocking_queue.h"
-#include "log/log_directory.h"
 #include "tests/support/batches.h"
 #include "tests/support/run.h"
 

@@ -6,7 +6,7 @@
 
 #include "broker/broker_threads.h"
 #include "broker/unfinished_logs.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

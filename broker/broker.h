@@ -15,12 +15,12 @@
 #include "broker/leader_service.h"
 #include "broker/led_log_maintenance.h"
 #include "broker/topic_catalog.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
+#include "log/base/task_group.h"
 #include "log/compaction/compaction_limits.h"
 #include "log/io/file_io.h"
 #include "log/log_manager.h"
-#include "log/task_group.h"
-#include "session/server.h"
+#include "session/server/server.h"
 
 namespace slipstream {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "log/machine_limits.h"
+#include "log/base/machine_limits.h"
 
 namespace slipstream {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "broker/broker.h"
 #include "log/io/log_writer.h"
-#include "session/network_threads.h"
-#include "session/produce_room.h"
+#include "session/server/network_threads.h"
+#include "session/server/produce_room.h"
 
 namespace slipstream {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "log/trouble.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "broker/replica_manager.h"
 #include "broker/topic_catalog.h"
-#include "log/append_turn.h"
-#include "log/async_event.h"
+#include "log/base/append_turn.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

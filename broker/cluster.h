@@ -14,8 +14,8 @@
 #include "broker/request_table.h"
 #include "broker/requests/coordinator_handler.h"
 #include "broker/transactions.h"
-#include "log/uuid.h"
-#include "session/authorizer.h"
+#include "log/base/uuid.h"
+#include "session/server/authorizer.h"
 #include "session/wire/messages/produce.h"
 
 namespace slipstream {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "fetcher/log_responses.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 namespace {

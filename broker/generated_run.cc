@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <random>
 
-#include "log/check.h"
-#include "log/crc32c.h"
-#include "log/record.h"
-#include "log/record_batch.h"
-#include "log/record_batch_writer.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/record/crc32c.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream {
 namespace {

@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/offset.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

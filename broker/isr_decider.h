@@ -6,10 +6,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/asio.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/wire/kafka_error.h"
 
 namespace slipstream {

@@ -23,7 +23,7 @@
 #include "broker/topic_catalog.h"
 #include "log/io/file_io.h"
 #include "session/fetch_session_cache.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "session/wire/messages/delete_topics.h"
 #include "throttle/leader_throttle.h"
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

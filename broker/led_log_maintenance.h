@@ -13,7 +13,7 @@
 #include "broker/logs_turn.h"
 #include "broker/replica_manager.h"
 #include "broker/topic_catalog.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/compaction/log_cleaner.h"
 #include "log/io/file_io.h"
 #include "log/log_manager.h"

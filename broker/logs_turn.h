@@ -5,7 +5,7 @@
 #include <atomic>
 #include <memory>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/io/file_io.h"
 #include "log/log_manager.h"
 

@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/endpoint.h"
 #include "session/wire/kafka_error.h"
 

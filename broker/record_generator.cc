@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/generated_run.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

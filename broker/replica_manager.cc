@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "broker/checkpoint_writer.h"
-#include "log/async_event.h"
-#include "log/debug_log.h"
+#include "log/base/async_event.h"
+#include "log/base/debug_log.h"
+#include "log/dir/many_logs.h"
 #include "log/io/log_writer.h"
-#include "log/many_logs.h"
 
 namespace slipstream {
 namespace {

@@ -13,8 +13,8 @@
 
 #include "broker/requests/exchange.h"
 #include "broker/requests/metered_client.h"
-#include "log/asio.h"
-#include "session/server.h"
+#include "log/base/asio.h"
+#include "session/server/server.h"
 
 namespace slipstream {
 

@@ -7,10 +7,10 @@
 #include <limits>
 #include <random>
 
-#include "log/check.h"
-#include "log/kernel_random.h"
-#include "log/many_logs.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/kernel_random.h"
+#include "log/base/status.h"
+#include "log/dir/many_logs.h"
 
 namespace slipstream {
 namespace {

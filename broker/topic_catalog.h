@@ -18,11 +18,11 @@
 #include "broker/hosted_partition.h"
 #include "broker/topic_settings.h"
 #include "broker/topic_settings_file.h"
-#include "log/append_turn.h"
-#include "log/asio.h"
+#include "log/base/append_turn.h"
+#include "log/base/asio.h"
+#include "log/base/uuid.h"
 #include "log/io/file_io.h"
 #include "log/log_manager.h"
-#include "log/uuid.h"
 
 namespace slipstream {
 

@@ -6,8 +6,8 @@
 #include "broker/topic_catalog.h"
 #include "broker/topic_name.h"
 #include "broker/topic_settings_file.h"
-#include "log/check.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

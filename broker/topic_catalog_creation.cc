@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "broker/topic_catalog.h"
-#include "log/check.h"
-#include "log/new_logs.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/dir/new_logs.h"
 
 namespace slipstream {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/topic_settings_table.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -3,9 +3,9 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "log/base/status.h"
 #include "log/state/container_codec.h"
 #include "log/state/map_file.h"
-#include "log/status.h"
 
 namespace slipstream {
 

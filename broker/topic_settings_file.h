@@ -9,8 +9,8 @@
 #include <string>
 
 #include "broker/topic_settings.h"
+#include "log/base/uuid.h"
 #include "log/io/file_io.h"
-#include "log/uuid.h"
 
 namespace slipstream {
 

@@ -14,7 +14,7 @@
 #include <span>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

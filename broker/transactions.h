@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/clock.h"
+#include "log/base/asio.h"
+#include "log/base/clock.h"
+#include "log/base/topic_partition.h"
 #include "log/producer_state.h"
-#include "log/record_batch.h"
-#include "log/topic_partition.h"
+#include "log/record/record_batch.h"
 #include "session/wire/kafka_error.h"
 
 namespace slipstream {

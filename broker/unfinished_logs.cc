@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

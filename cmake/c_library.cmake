@@ -2,11 +2,6 @@
 # its users for nothing but an include path.
 set(c_abi 1)  # of the soname. It changes only if a program that is built today would stop working
 
-slipstream_group_sources(grouped embed_c ${c_sources})
-add_library(slipstream_embed_c OBJECT ${grouped})
-target_link_libraries(slipstream_embed_c PRIVATE slipstream_embed slipstream_options)
-slipstream_use_level(slipstream_embed_c O1)
-
 add_library(slipstream_c SHARED ${engine_objects} $<TARGET_OBJECTS:slipstream_embed_c>)
 add_library(slipstream::c ALIAS slipstream_c)
 set(symbols ${PROJECT_SOURCE_DIR}/cmake/slipstream.map)

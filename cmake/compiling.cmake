@@ -1,28 +1,7 @@
 # How sources become objects: which files are compiled together, at which level, and with which precompiled headers.
 # scripts/README.md has an overview.
 
-# A file gets the level of the first pattern that matches its path.
-set(engine_folders "^(log|throttle|session|fetcher|broker)/")
-set(level_rules
-  # Administration and logins in the engine.
-  O1 "^session/(admin|http|login)/|^session/security/(cert|dist|ja|old|sasl|scram|sec)"
-  O2 "^session/wire/messages/(fetch|produce)[.]cc"
-  O1 "^session/wire/messages/"
-  # The path of records, from a socket to a log and back.
-  O2 "${engine_folders}"
-  # The parts of the program that handle each record, or each partition of a scrape.
-  Og "^tool/(console/.*_settings|dump/dump_command)"
-  O1 "^tool/(console/|dump/|status/metrics_text|status/status_json)"
-  # Flags, settings and reports run once. With g++, -O0 compiles no faster than -Og: it emits three times the code.
-  Og "^(tool|settings)/"
-  O1 ".")
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Quick quick_build)
-if(quick_build)
-  # These files touch each batch or record. They include little, so they compile quickly without precompiled headers.
-  set(level_rules batches "^log/(crc32c|record|record_batch|record_batch_writer|record_scan)[.]cc" O0 ".")
-elseif(NOT SLIPSTREAM_LEVELS)  # all files have the same flags, and a level only chooses the precompiled headers
-  set(level_rules O2 "${engine_folders}" O1 ".")
-endif()
 
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
@@ -136,27 +115,53 @@ function(slipstream_compile_like target library)
   target_link_libraries(${target} PRIVATE Boost::headers ${third_party})  # which marks their headers as the system's
 endfunction()
 
-function(slipstream_level_of result source)
-  cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set(rules ${level_rules})
-  while(rules)
-    list(POP_FRONT rules level pattern)
-    if(source MATCHES "${pattern}")
-      set(${result} ${level} PARENT_SCOPE)
-      return()
+# Moves the sources that match `pattern`, a path below the calling folder, from the list `from` to the list `to`.
+function(slipstream_move_matching from to pattern)
+  set(matching "")
+  foreach(source ${${from}})
+    cmake_path(RELATIVE_PATH source OUTPUT_VARIABLE path)
+    if(path MATCHES "^${pattern}")
+      list(APPEND matching ${source})
     endif()
-  endwhile()
+  endforeach()
+  if(NOT matching)
+    message(FATAL_ERROR "No source in ${CMAKE_CURRENT_SOURCE_DIR} matches '${pattern}'. If a file has moved, correct the pattern")
+  endif()
+
+  list(REMOVE_ITEM ${from} ${matching})
+  set(${from} ${${from}} PARENT_SCOPE)
+  set(${to} ${${to}} ${matching} PARENT_SCOPE)
 endfunction()
 
-# Adds the static library slipstream_NAME, which links ARGN. Its objects of each level are the target slipstream_NAME_LEVEL.
+# Adds the static library slipstream_NAME. Its objects of each level are the target slipstream_NAME_LEVEL.
+#   libraries...             what it links
+#   LEVEL level              O2 for the path of records, Og for code that runs once, or O1, which is the default
+#   EXCEPT level pattern...  files with another level; the first pattern that matches counts
+#   PER_BATCH pattern...     the files that the quick build optimizes. They get no precompiled headers, so they should include little
 function(slipstream_library name sources)
+  cmake_parse_arguments(PARSE_ARGV 2 library "" "LEVEL" "EXCEPT;PER_BATCH")
   add_library(slipstream_${name} STATIC)
-  target_link_libraries(slipstream_${name} PUBLIC ${ARGN} PRIVATE $<BUILD_INTERFACE:slipstream_options>)
+  target_link_libraries(slipstream_${name} PUBLIC ${library_UNPARSED_ARGUMENTS} PRIVATE $<BUILD_INTERFACE:slipstream_options>)
 
-  foreach(source ${sources})
-    slipstream_level_of(level ${source})
-    list(APPEND sources_at_${level} ${source})
-  endforeach()
+  set(usual_level O1)
+  if(quick_build)
+    set(usual_level O0)
+    foreach(pattern ${library_PER_BATCH})
+      slipstream_move_matching(sources sources_at_batches ${pattern})
+    endforeach()
+  elseif(SLIPSTREAM_LEVELS)
+    if(library_LEVEL)
+      set(usual_level ${library_LEVEL})
+    endif()
+    while(library_EXCEPT)
+      list(POP_FRONT library_EXCEPT level pattern)
+      slipstream_move_matching(sources sources_at_${level} ${pattern})
+    endwhile()
+  elseif(library_LEVEL STREQUAL O2)  # all files have the same flags, and a level only chooses the precompiled headers
+    set(usual_level O2)
+  endif()
+  list(APPEND sources_at_${usual_level} ${sources})
+
   foreach(level ${levels})
     if(sources_at_${level})
       set(objects slipstream_${name}_${level})
@@ -167,6 +172,20 @@ function(slipstream_library name sources)
       target_sources(slipstream_${name} PRIVATE $<TARGET_OBJECTS:${objects}>)
     endif()
   endforeach()
+endfunction()
+
+# Adds slipstream_NAME with all sources below the calling folder; the other arguments are those of slipstream_library.
+# A subfolder with its own CMakeLists.txt is a library of its own.
+function(slipstream_folder name)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
+  file(GLOB_RECURSE lists CONFIGURE_DEPENDS CMakeLists.txt)
+  list(REMOVE_ITEM lists ${CMAKE_CURRENT_LIST_FILE})
+  foreach(list ${lists})
+    cmake_path(GET list PARENT_PATH subfolder)
+    file(GLOB_RECURSE subfolder_sources ${subfolder}/*.cc)
+    list(REMOVE_ITEM sources ${subfolder_sources})
+  endforeach()
+  slipstream_library(${name} "${sources}" ${ARGN})
 endfunction()
 
 # Sets `result` to the objects of the libraries ARGN, the most optimized first. The linker keeps the first copy of an inline function

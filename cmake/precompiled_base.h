@@ -21,8 +21,8 @@
 #include <string>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/log_directory.h"
-#include "log/record.h"
-#include "log/status.h"
-#include "log/task_group.h"
+#include "log/base/asio.h"
+#include "log/base/status.h"
+#include "log/base/task_group.h"
+#include "log/dir/log_directory.h"
+#include "log/record/record.h"

@@ -5,4 +5,4 @@
 #include "fetcher/client/consumer.h"
 #include "fetcher/source/subscription.h"
 #include "session/admin/admin.h"
-#include "session/reopening_connection.h"
+#include "session/client/reopening_connection.h"

@@ -7,8 +7,8 @@
 
 #include "controller/replica_outcome.h"
 #include "controller/request_batch.h"
-#include "log/async_event.h"
-#include "session/reopening_connection.h"
+#include "log/base/async_event.h"
+#include "session/client/reopening_connection.h"
 
 namespace slipstream {
 

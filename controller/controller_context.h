@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

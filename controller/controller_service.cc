@@ -6,8 +6,8 @@
 #include <iterator>
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/io/disk_call.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -6,10 +6,10 @@
 
 #include <utility>
 
-#include "log/clock.h"
-#include "log/meta_properties.h"
+#include "log/base/clock.h"
+#include "log/base/status.h"
+#include "log/dir/meta_properties.h"
 #include "log/state/container_codec.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -14,8 +14,8 @@
 #include "broker/requests/named_once.h"
 #include "broker/topic_name.h"
 #include "controller/controller_service.h"
-#include "controller/replica_assignment.h"
-#include "log/topic_partition.h"
+#include "controller/elections/replica_assignment.h"
+#include "log/base/topic_partition.h"
 #include "session/wire/entry_of.h"
 
 namespace slipstream {

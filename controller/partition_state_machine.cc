@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "controller/eligible_replicas.h"
+#include "controller/elections/eligible_replicas.h"
 
 namespace slipstream {
 

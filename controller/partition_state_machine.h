@@ -7,7 +7,7 @@
 
 #include "controller/controller_context.h"
 #include "controller/controller_log.h"
-#include "controller/elections.h"
+#include "controller/elections/elections.h"
 #include "controller/request_batch.h"
 
 namespace slipstream {

@@ -3,8 +3,8 @@
 #include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
-#include "controller/eligible_replicas.h"
-#include "controller/replica_assignment.h"
+#include "controller/elections/eligible_replicas.h"
+#include "controller/elections/replica_assignment.h"
 
 namespace slipstream {
 

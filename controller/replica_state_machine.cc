@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "controller/eligible_replicas.h"
+#include "controller/elections/eligible_replicas.h"
 
 namespace slipstream {
 

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "log/uuid.h"
+#include "log/base/uuid.h"
 
 namespace slipstream {
 

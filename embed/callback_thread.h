@@ -9,8 +9,8 @@
 #include <thread>
 #include <utility>
 
-#include "log/block_signals.h"
-#include "log/check.h"
+#include "log/base/block_signals.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

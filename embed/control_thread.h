@@ -15,9 +15,9 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 
-#include "log/asio.h"
-#include "log/block_signals.h"
-#include "log/check.h"
+#include "log/base/asio.h"
+#include "log/base/block_signals.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include "embed/absolute_paths.h"
 #include "embed/import/import_settings.h"
 #include "embed/status_code.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "settings/log_level.h"
 
 namespace slipstream {

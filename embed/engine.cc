@@ -12,9 +12,9 @@
 
 #include "embed/conversions.h"
 #include "fetcher/partition_progress.h"
-#include "log/status.h"
-#include "log/trouble.h"
-#include "session/cluster_id.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
+#include "session/client/cluster_id.h"
 
 namespace slipstream {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "embed/conversions.h"
 #include "embed/engine.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "settings/log_level.h"
 
 namespace slipstream {

@@ -12,9 +12,9 @@
 #include "embed/control_thread.h"
 #include "fetcher/partition_progress.h"
 #include "fetcher/threads/log_owner.h"
+#include "log/base/status.h"
 #include "log/log_manager.h"
-#include "log/record_batch.h"
-#include "log/status.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "audit/subscribed_source.h"
-#include "log/bytes.h"
-#include "log/status.h"
+#include "log/base/bytes.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

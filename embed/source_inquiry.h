@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/source_describer.h"
+#include "broker/description/source_describer.h"
 #include "fetcher/partition_snapshot.h"
 #include "fetcher/source/subscription.h"
 #include "slipstream/follower.h"

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "fetcher/lane/offset_reset.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 #include "log/log_offsets.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

@@ -1,7 +1,7 @@
 // The bounds of the numbers in FetcherConfig and FollowConfig.
 #pragma once
 
-#include "log/bounded_setting.h"
+#include "log/base/bounded_setting.h"
 #include "session/wire/messages/fetch.h"
 
 namespace slipstream::bounded {

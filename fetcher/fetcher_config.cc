@@ -3,7 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "fetcher/fetcher_bounds.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

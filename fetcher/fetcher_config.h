@@ -9,9 +9,9 @@
 #include <chrono>
 #include <cstdint>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
+#include "log/base/offset.h"
 #include "log/compaction/compaction_limits.h"
-#include "log/offset.h"
 #include "throttle/byte_rate_limit.h"
 #include "throttle/shared_follower_throttle.h"
 

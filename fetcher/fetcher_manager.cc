@@ -9,7 +9,7 @@
 
 #include "fetcher/lane/response_size.h"
 #include "fetcher/threads/fetcher_id.h"
-#include "log/debug_log.h"
+#include "log/base/debug_log.h"
 
 namespace slipstream {
 

@@ -14,8 +14,8 @@
 #include "fetcher/threads/fetcher_scaling.h"
 #include "fetcher/threads/fetcher_thread.h"
 #include "fetcher/threads/one_minute_rate.h"
-#include "log/async_event.h"
-#include "session/link_width.h"
+#include "log/base/async_event.h"
+#include "session/client/link_width.h"
 
 namespace slipstream {
 

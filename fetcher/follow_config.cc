@@ -4,7 +4,7 @@
 
 #include "fetcher/fetcher_bounds.h"
 #include "fetcher/topic_patterns.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

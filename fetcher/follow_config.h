@@ -12,7 +12,7 @@
 
 #include "fetcher/fetcher_config.h"
 #include "fetcher/moves/log_dir_wishes.h"
-#include "session/client_config.h"
+#include "session/client/client_config.h"
 #include "session/endpoint.h"
 #include "session/wire/messages/fetch.h"
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/trouble.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 

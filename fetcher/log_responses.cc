@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "log/transaction_index.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 

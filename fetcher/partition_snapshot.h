@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/trouble.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 

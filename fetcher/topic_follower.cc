@@ -11,8 +11,8 @@
 
 #include "fetcher/lane/fetch_lane.h"
 #include "fetcher/source/subscription.h"
-#include "log/status.h"
-#include "log/trouble.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
 #include "session/remote_leader_endpoint.h"
 
 namespace slipstream {

@@ -23,8 +23,8 @@
 #include "fetcher/follow/second_fetchers.h"
 #include "fetcher/follow/troubled_copies.h"
 #include "fetcher/follow_config.h"
-#include "log/task_group.h"
-#include "session/cluster_client.h"
+#include "log/base/task_group.h"
+#include "session/client/cluster_client.h"
 
 namespace slipstream {
 

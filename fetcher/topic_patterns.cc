@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "fetcher/client/selection.h"
-#include "log/nearest.h"
-#include "log/status.h"
+#include "log/base/nearest.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "log/batch_header_reader.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/segment/batch_header_reader.h"
 
 namespace slipstream {
 namespace {

@@ -6,10 +6,10 @@
 #include <memory>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/leader_epoch_cache.h"
-#include "log/offset.h"
-#include "log/record_batch.h"
-#include "log/segment.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 

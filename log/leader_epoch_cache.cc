@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <limits>
 
-#include "log/checkpoint_text.h"
+#include "log/base/status.h"
+#include "log/dir/checkpoint_text.h"
 #include "log/io/disk_call.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

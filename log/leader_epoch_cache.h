@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 
 namespace slipstream {
 

@@ -1,7 +1,7 @@
 // The bounds of the numbers in LogConfig and CompactionLimits.
 #pragma once
 
-#include "log/bounded_setting.h"
+#include "log/base/bounded_setting.h"
 #include "log/compaction/offset_map.h"
 
 namespace slipstream::bounded {

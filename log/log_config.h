@@ -9,8 +9,8 @@
 #include <limits>
 #include <optional>
 
-#include "log/offset.h"
-#include "log/record_batch.h"
+#include "log/base/offset.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

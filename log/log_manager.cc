@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <set>
 
-#include "log/check.h"
-#include "log/in_parallel.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/in_parallel.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

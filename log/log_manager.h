@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "log/dir/log_directory.h"
 #include "log/io/blocking_queue.h"
-#include "log/log_directory.h"
 
 namespace slipstream {
 

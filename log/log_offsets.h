@@ -6,8 +6,8 @@
 
 #include <optional>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

@@ -8,15 +8,15 @@
 #include <optional>
 #include <string>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/epoch_recovery.h"
-#include "log/leftovers.h"
-#include "log/offset_index.h"
 #include "log/producer_snapshot.h"
 #include "log/producer_state_loading.h"
-#include "log/segment_name.h"
-#include "log/status.h"
-#include "log/time_index.h"
+#include "log/segment/leftovers.h"
+#include "log/segment/offset_index.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/time_index.h"
 
 namespace slipstream {
 namespace {

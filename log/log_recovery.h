@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
 #include "log/leader_epoch_cache.h"
-#include "log/offset.h"
 #include "log/partition_log.h"
 #include "log/producer_state.h"
-#include "log/segment.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 

@@ -4,17 +4,17 @@
 
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/dir/partition_metadata.h"
 #include "log/epoch_recovery.h"
 #include "log/io/make_directory.h"
 #include "log/log_recovery.h"
-#include "log/partition_metadata.h"
 #include "log/producer_snapshot.h"
-#include "log/record_batch.h"
-#include "log/segment.h"
-#include "log/segment_name.h"
-#include "log/status.h"
-#include "log/transaction_index.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 namespace {

@@ -26,23 +26,23 @@
 #include <string>
 #include <vector>
 
-#include "log/append_turn.h"
-#include "log/asio.h"
-#include "log/async_event.h"
-#include "log/bytes.h"
+#include "log/base/append_turn.h"
+#include "log/base/asio.h"
+#include "log/base/async_event.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
+#include "log/base/stored_path.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "log/compaction/tombstone_state.h"
-#include "log/deleted_files.h"
-#include "log/directory_health.h"
+#include "log/dir/directory_health.h"
 #include "log/io/file_io.h"
 #include "log/leader_epoch_cache.h"
 #include "log/log_config.h"
-#include "log/offset.h"
 #include "log/producer_state.h"
 #include "log/remote_log_state.h"
-#include "log/stored_path.h"
-#include "log/topic_partition.h"
+#include "log/segment/deleted_files.h"
 #include "log/truncation_count.h"
-#include "log/uuid.h"
 
 namespace slipstream {
 

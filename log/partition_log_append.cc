@@ -4,16 +4,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
 #include "log/io/disk_call.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
-#include "log/record_batch.h"
-#include "log/segment.h"
-#include "log/segment_name.h"
-#include "log/status.h"
-#include "log/transaction_index.h"
-#include "log/trouble.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 namespace {

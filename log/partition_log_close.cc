@@ -1,9 +1,9 @@
 // PartitionLog: closing one log or many.
-#include "log/check.h"
-#include "log/in_parallel.h"
+#include "log/base/check.h"
+#include "log/base/in_parallel.h"
+#include "log/base/status.h"
 #include "log/partition_log.h"
-#include "log/segment.h"
-#include "log/status.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 

@@ -4,15 +4,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/compaction/cleanable_range.h"
 #include "log/compaction/compaction.h"
 #include "log/compaction/segment_swap.h"
 #include "log/io/disk_call.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
-#include "log/segment.h"
-#include "log/status.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 namespace {

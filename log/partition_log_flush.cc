@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/directory_health.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/dir/directory_health.h"
 #include "log/partition_log.h"
-#include "log/segment.h"
-#include "log/status.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "log/compression.h"
+#include "log/base/status.h"
 #include "log/partition_log.h"
-#include "log/record.h"
-#include "log/record_batch.h"
-#include "log/segment.h"
-#include "log/status.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 namespace {

@@ -11,12 +11,12 @@
 
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
 #include "log/producer_state_loading.h"
-#include "log/segment.h"
-#include "log/status.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 namespace {

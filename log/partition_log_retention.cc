@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
+#include "log/base/status.h"
 #include "log/io/disk_call.h"
 #include "log/partition_log.h"
-#include "log/segment.h"
-#include "log/status.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "log/base/status.h"
 #include "log/partition_log.h"
-#include "log/status.h"
 
 namespace slipstream {
 

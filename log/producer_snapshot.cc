@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "log/crc32c.h"
+#include "log/base/status.h"
 #include "log/io/disk_call.h"
-#include "log/segment_name.h"
-#include "log/status.h"
+#include "log/record/crc32c.h"
+#include "log/segment/segment_name.h"
 
 namespace slipstream {
 namespace {

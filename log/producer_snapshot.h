@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 #include "log/producer_state.h"
 
 namespace slipstream {

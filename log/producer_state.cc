@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "log/check.h"
-#include "log/control_record.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/record/control_record.h"
 
 namespace slipstream {
 

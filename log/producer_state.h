@@ -12,8 +12,8 @@
 #include <optional>
 #include <vector>
 
-#include "log/offset.h"
-#include "log/record_batch.h"
+#include "log/base/offset.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

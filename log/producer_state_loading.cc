@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "log/batch_header_reader.h"
+#include "log/base/status.h"
 #include "log/producer_snapshot.h"
-#include "log/status.h"
+#include "log/segment/batch_header_reader.h"
 
 namespace slipstream {
 namespace {

@@ -8,10 +8,10 @@
 #include <memory>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 #include "log/producer_state.h"
-#include "log/segment.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/leader_epoch_cache.h"
-#include "log/offset.h"
 
 namespace slipstream {
 

@@ -53,14 +53,14 @@ part_tsan() {
   TSAN_OPTIONS=halt_on_error=1 run_ctest tsan -C long -R '^(copy_threads|mirror_on_threads)$'
   scripts/setup kafka
   install_kafka 4.1.0
-  SLIPSTREAM=build/tsan/slipstream TSAN_OPTIONS=suppressions=$PWD/tests/support/tsan.supp unittest tests.threads.long_races
+  SLIPSTREAM=build/tsan/slipstream TSAN_OPTIONS=suppressions=$PWD/tests/support/tsan.supp unittest tests.system.threads.long_races
 }
 
 # while one log dir of join is frozen, the other serves clients and changes leaders; needs root and loop devices
 part_frozen() {
   scripts/setup disk
   program_and_kafka 4.1.0
-  unittest tests.threads.long_frozen_disk
+  unittest tests.system.threads.long_frozen_disk
 }
 
 # the simulators and the table of sabotage must find each mistake in tests/sim/mutants
@@ -69,24 +69,24 @@ part_mutants() {
   tests/sim/mutants/run --quick
 }
 
-# the whole table of tests/sabotage, 60 of its cells for lead on real Kafka, and 200 pairs of acts;
+# the whole table of tests/system/sabotage, 60 of its cells for lead on real Kafka, and 200 pairs of acts;
 # each kind of damage to each kind of object in a backup, through each command
 part_sabotage() {
   local failed=0
   program_and_kafka 4.1.0
   scripts/build release slipstream_c
-  python3 -B -m tests.sabotage lead || failed=1
-  python3 -B -m tests.sabotage kafka || failed=1
-  python3 -B -m tests.sabotage lead-on-kafka --count 60 || failed=1
-  python3 -B -m tests.sabotage pairs --count 200 || failed=1
-  unittest tests.backup.long_damage || failed=1
+  python3 -B -m tests.system.sabotage lead || failed=1
+  python3 -B -m tests.system.sabotage kafka || failed=1
+  python3 -B -m tests.system.sabotage lead-on-kafka --count 60 || failed=1
+  python3 -B -m tests.system.sabotage pairs --count 200 || failed=1
+  unittest tests.tools.backup.long_damage || failed=1
   return "$failed"
 }
 
 # mirror, link and backup raise no false alarm in three runs of SLIPSTREAM_ENDURANCE_MINUTES (20) with real Kafka
 part_endurance() {
   program_and_kafka 2.4.1 4.1.0
-  unittest tests.sabotage.endurance
+  unittest tests.system.sabotage.endurance
 }
 
 # all commands under random faults on real Kafka: SLIPSTREAM_CHAOS_SEEDS (10) seeds of three minutes;
@@ -94,8 +94,8 @@ part_endurance() {
 part_chaos() {
   local failed=0
   program_and_kafka 4.1.0
-  unittest tests.chaos.long_broker_down || failed=1
-  python3 -B -m tests.chaos --seed "$RANDOM" --count "${SLIPSTREAM_CHAOS_SEEDS:-10}" || failed=1
+  unittest tests.system.chaos.long_broker_down || failed=1
+  python3 -B -m tests.system.chaos --seed "$RANDOM" --count "${SLIPSTREAM_CHAOS_SEEDS:-10}" || failed=1
   return "$failed"
 }
 
@@ -104,14 +104,14 @@ part_chaos() {
 part_dns() {
   scripts/setup test
   program_and_kafka 4.1.0 4.4.0
-  unittest tests.kafka.long_dns_failover
+  unittest tests.system.kafka.long_dns_failover
 }
 
 # Flink, Spark and a sink of Connect move with their checkpoints and offsets, by a link and by a mirror;
 # fetches 440 MB of jars
 part_jobs() {
   program_and_kafka 4.4.0
-  unittest tests.kafka.long_stream_jobs
+  unittest tests.system.kafka.long_stream_jobs
 }
 
 # an application with Avro, a group and transactions moves by the guide between two clusters with ACLs, by a
@@ -119,7 +119,7 @@ part_jobs() {
 part_move() {
   scripts/setup test
   program_and_kafka 4.1.0
-  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.kafka.long_whole_move
+  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.system.kafka.long_whole_move
 }
 
 # returning replicas and deleted records: on Kafka, with join beside it, and with one broker of an older commit,
@@ -127,13 +127,13 @@ part_move() {
 part_replicas() {
   program_and_kafka 4.4.0
   build_older
-  SLIPSTREAM_KAFKA_VERSION=4.4.0 unittest tests.kafka.test_equal_replicas
+  SLIPSTREAM_KAFKA_VERSION=4.4.0 unittest tests.system.kafka.test_equal_replicas
 }
 
 # join and a link in a cluster with the first metadata.version of Kafka 4.5
 part_level() {
   program_and_kafka 4.4.0
-  unittest tests.kafka.long_metadata_level
+  unittest tests.system.kafka.long_metadata_level
 }
 
 # mirror, restore and link store the notes of 10,000 topics with long names on real Kafka, and resume what that
@@ -141,34 +141,34 @@ part_level() {
 part_notes() {
   program_and_kafka 4.1.0
   build_older
-  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.kafka.long_older_copies tests.kafka.long_link_selections tests.kafka.long_many_notes
+  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.system.kafka.long_older_copies tests.system.kafka.long_link_selections tests.system.kafka.long_many_notes
 }
 
 # join and a link name what limits them, with real Kafka; follow and restore name a slow disk
 part_waits() {
   scripts/setup disk
   program_and_kafka 4.1.0
-  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.kafka.long_slow_parts
+  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.system.kafka.long_slow_parts
 }
 
 # 2,000 requests of restore and consume agree with a model
 part_restores() {
   scripts/setup build
   scripts/build release slipstream
-  SLIPSTREAM_RESTORE_HISTORIES=50 unittest tests.restore.test_model
+  SLIPSTREAM_RESTORE_HISTORIES=50 unittest tests.tools.restore.test_model
 }
 
 # 5,000 versions of schemas are copied through kills and 429s, and a link promotes with schemas; needs Go 1.26
 part_schemas() {
   scripts/setup test
   program_and_kafka 4.1.0
-  SLIPSTREAM_TEST_SCHEMAS=5000 unittest tests.schemas.test_copy tests.kafka.long_link_schemas
+  SLIPSTREAM_TEST_SCHEMAS=5000 unittest tests.tools.mirror.schemas.test_copy tests.system.kafka.long_link_schemas
 }
 
 # doctor, mirror, restore and verify between the stand-ins of all hosted services
 part_hosted() {
   scripts/build release slipstream
-  unittest tests.hosted.long_table
+  unittest tests.system.hosted.long_table
 }
 
 # new inputs for each fuzz target, for a minute each
@@ -179,8 +179,8 @@ part_soak() {
   local minutes=${SLIPSTREAM_SOAK_MINUTES:-6}
   scripts/setup test
   build_and_fetch fetch_for_all release slipstream
-  python3 -B -m tests.soak --minutes "$minutes"
-  tests/soak/kills $((minutes * 60 / 3))
+  python3 -B -m tests.system.soak --minutes "$minutes"
+  tests/system/soak/kills $((minutes * 60 / 3))
 }
 
 # the Helm chart in a real control plane, and its pods against real Kafka; needs root, and helm, kubectl, etcd,
@@ -188,7 +188,7 @@ part_soak() {
 part_chart() {
   command -v kube-apiserver > /dev/null || install_kubernetes
   program_and_kafka 4.1.0
-  python3 -B -m tests.backup.s3_server
+  python3 -B -m tests.tools.backup.s3_server
   unittest tests/packaging/chart/test_*.py
 }
 

@@ -12,7 +12,7 @@
 #include <thread>
 #include <utility>
 
-#include "log/block_signals.h"
+#include "log/base/block_signals.h"
 
 namespace slipstream {
 namespace {

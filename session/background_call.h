@@ -8,7 +8,7 @@
 
 #include <functional>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/describe.h"
 
 namespace slipstream {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/fetch_session_epoch.h"
 
 namespace slipstream {

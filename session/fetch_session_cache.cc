@@ -4,7 +4,7 @@
 #include <limits>
 #include <tuple>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/fetch_session_epoch.h"
 
 namespace slipstream {

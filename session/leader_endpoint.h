@@ -10,9 +10,9 @@
 #include <optional>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/asio.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 #include "session/endpoint.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/fetch.h"

@@ -1,6 +1,6 @@
 #include "session/leader_fetch_session.h"
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

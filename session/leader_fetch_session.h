@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "log/offset.h"
-#include "log/uuid.h"
+#include "log/base/offset.h"
+#include "log/base/uuid.h"
 #include "session/fetch_session_epoch.h"
 #include "session/wire/messages/fetch.h"
 

@@ -11,7 +11,7 @@
 #include <span>
 #include <tuple>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cstddef>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 
-#include "log/kernel_random.h"
-#include "log/status.h"
-#include "session/backoff.h"
+#include "log/base/kernel_random.h"
+#include "log/base/status.h"
+#include "session/client/backoff.h"
 #include "session/wire/messages/offset_for_leader_epoch.h"
 
 namespace slipstream {

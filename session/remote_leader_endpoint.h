@@ -5,7 +5,7 @@
 
 #include <atomic>
 
-#include "session/connection.h"
+#include "session/client/connection.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream {

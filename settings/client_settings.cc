@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "settings/copy_threads.h"
 #include "settings/follow_settings.h"
 #include "settings/paths.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "session/client_config.h"
+#include "session/client/client_config.h"
 #include "session/http/registry_login.h"
 #include "settings/properties.h"
 

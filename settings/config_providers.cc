@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "fetcher/follow/name_pattern.h"
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 #include "settings/paths.h"
 
 namespace slipstream {

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "log/thread_load.h"
+#include "log/base/thread_load.h"
 #include "settings/properties.h"
 
 namespace slipstream {

@@ -10,8 +10,8 @@
 
 #include "fetcher/fetcher_bounds.h"
 #include "fetcher/topic_patterns.h"
-#include "log/status.h"
-#include "session/client_bounds.h"
+#include "log/base/status.h"
+#include "session/client/client_bounds.h"
 #include "session/endpoint.h"
 #include "settings/log_level.h"
 #include "settings/log_properties.h"

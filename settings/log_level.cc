@@ -4,7 +4,7 @@
 
 #include <cstdio>
 
-#include "log/debug_log.h"
+#include "log/base/debug_log.h"
 #include "settings/printable.h"
 
 namespace slipstream {

@@ -9,8 +9,8 @@
 
 #include "broker/topic_settings_table.h"
 #include "fetcher/fetcher_bounds.h"
+#include "log/base/status.h"
 #include "log/log_bounds.h"
-#include "log/status.h"
 #include "settings/units.h"
 
 namespace slipstream {

@@ -9,8 +9,8 @@
 #include <set>
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 #include "session/login/login.h"
 #include "session/login/login_settings.h"
 #include "session/security/sasl_client.h"

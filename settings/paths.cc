@@ -8,8 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "log/base/split_list.h"
 #include "log/io/file_io.h"
-#include "log/split_list.h"
 #include "settings/printable.h"
 
 namespace slipstream {

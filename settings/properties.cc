@@ -10,9 +10,9 @@
 #include <array>
 #include <utility>
 
+#include "log/base/nearest.h"
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/nearest.h"
-#include "log/status.h"
 #include "session/security/security_config.h"
 #include "settings/config_providers.h"
 #include "settings/file_kinds.h"

@@ -4,7 +4,7 @@
 
 #include <limits>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "settings/properties.h"
 #include "throttle/byte_rate_limit.h"
 

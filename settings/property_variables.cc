@@ -6,8 +6,8 @@
 #include <absl/strings/str_split.h>
 #include <unistd.h>
 
-#include "log/nearest.h"
-#include "log/status.h"
+#include "log/base/nearest.h"
+#include "log/base/status.h"
 #include "settings/properties.h"
 
 namespace slipstream {

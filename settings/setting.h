@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/bounded_setting.h"
+#include "log/base/bounded_setting.h"
 #include "settings/units.h"
 #include "settings/value_mistakes.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/nearest.h"
+#include "log/base/nearest.h"
 
 namespace slipstream {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 #include "throttle/replica_throttle.h"
 
 namespace slipstream {

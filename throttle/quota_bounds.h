@@ -1,7 +1,7 @@
 // The bounds of the numbers in QuotaWindows. Each quota has its own names for them.
 #pragma once
 
-#include "log/bounded_setting.h"
+#include "log/base/bounded_setting.h"
 
 namespace slipstream::bounded {
 

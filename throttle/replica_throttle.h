@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 #include "throttle/replication_quota.h"
 #include "throttle/throttled_replicas.h"
 

@@ -8,7 +8,7 @@
 #include <limits>
 #include <optional>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "throttle/sampled_rate.h"
 
 namespace slipstream {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "log/check.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "throttle/quota_bounds.h"
 
 namespace slipstream {

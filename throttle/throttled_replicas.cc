@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

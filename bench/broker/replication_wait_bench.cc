@@ -10,7 +10,7 @@
 
 #include "broker/partition/delayed_operation.h"
 #include "broker/partition/partition_use.h"
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

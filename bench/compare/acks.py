@@ -15,7 +15,7 @@ import time
 from bench.compare.append_delays import percentile
 from bench.compare.comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from bench.compare.joined import Joined
-from tests.kafka.kafka_cluster import Driver, KafkaCluster
+from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program, wait_until
 

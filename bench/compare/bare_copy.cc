@@ -17,9 +17,9 @@
 #include <thread>
 #include <vector>
 
+#include "log/base/rounding.h"
 #include "log/io/aligned_buffer.h"
-#include "log/record_batch.h"
-#include "log/rounding.h"
+#include "log/record/record_batch.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/fetch.h"
 

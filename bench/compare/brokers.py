@@ -12,7 +12,7 @@ import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from tests.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.api_keys import CREATE_TOPICS, DELETE_TOPICS, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE
 from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.ports import free_port_range

@@ -121,7 +121,7 @@ def mirror_command(slipstream: Sequence[object], source: Broker, target: Broker,
 @functools.cache
 def franz_go() -> str:
     """Builds the program if necessary, and returns its path."""
-    return subprocess.run([ROOT / "tests/kafka/clients/install"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip() + "/franz"
+    return subprocess.run([ROOT / "tests/system/kafka/clients/install"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip() + "/franz"
 
 
 def franz_go_command(source: Broker, target: Broker, topic: Topic, prefix: str, codec: str = "none") -> list[object]:

@@ -39,7 +39,7 @@ from bench.compare.comparison import (
     run_measured,
     settle,
 )
-from tests.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.log_files import directory_bytes
 from tests.support.program_runs import program, wait_until
 

@@ -4,8 +4,8 @@ import pathlib
 import signal
 import subprocess
 
-from tests.kafka.harness import write_config
-from tests.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.program_runs import program, wait_until
 
 

@@ -15,7 +15,7 @@ import time
 from bench.compare.append_delays import append_delays, newest_log, percentile
 from bench.compare.comparison import build_program, keep, note, report
 from bench.compare.followed import Followed
-from tests.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.log_files import directory_bytes
 from tests.support.program_runs import wait_until
 

@@ -10,7 +10,7 @@ import time
 
 from bench.compare.client_delays import another_client
 from bench.compare.comparison import build_program, keep, report
-from tests.limits.brokers import JoinLimitsTestCase, LeadLimitsTestCase
+from tests.system.limits.brokers import JoinLimitsTestCase, LeadLimitsTestCase
 from tests.support.costly_requests import COSTLY, PASSWORD, USER, Costly
 from tests.support.limits_checks import LimitsChecks
 

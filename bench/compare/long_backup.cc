@@ -7,11 +7,11 @@
 #include <cstdio>
 #include <string>
 
-#include "backup/catalog.h"
-#include "backup/store/open_store.h"
-#include "log/crc32c.h"
-#include "log/record_batch_writer.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/record/crc32c.h"
+#include "log/record/record_batch_writer.h"
+#include "tools/backup/catalog.h"
+#include "tools/backup/store/open_store.h"
 
 namespace slipstream {
 namespace {

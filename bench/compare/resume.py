@@ -11,7 +11,7 @@ import tempfile
 import time
 
 from bench.compare.comparison import build_program, keep, note, report, run_measured
-from tests.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program
 

@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "slipstream/replicas.h"
 #include "slipstream/slipstream.h"
 #include "tests/support/temp_dir.h"

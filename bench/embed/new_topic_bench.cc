@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "slipstream/replicas.h"
 #include "tests/support/temp_dir.h"
 

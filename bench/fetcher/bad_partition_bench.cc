@@ -14,8 +14,8 @@
 
 #include "bench/fetcher/running_lanes.h"
 #include "bench/idle_log_dir.h"
-#include "log/bytes.h"
-#include "log/record_batch.h"
+#include "log/base/bytes.h"
+#include "log/record/record_batch.h"
 #include "tests/support/no_questions_leader.h"
 #include "tests/support/temp_dir.h"
 

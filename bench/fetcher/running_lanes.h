@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "fetcher/lane/lane_group.h"
-#include "log/check.h"
-#include "log/log_directory.h"
+#include "log/base/check.h"
+#include "log/dir/log_directory.h"
 #include "tests/support/recording_events.h"
 
 namespace slipstream {

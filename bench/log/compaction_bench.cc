@@ -8,7 +8,7 @@
 #include "log/compaction/compaction.h"
 #include "log/io/blocking_queue.h"
 #include "log/partition_log.h"
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
 

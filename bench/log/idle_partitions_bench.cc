@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "bench/idle_log_dir.h"
-#include "log/log_directory.h"
+#include "log/dir/log_directory.h"
 #include "tests/support/temp_dir.h"
 
 namespace slipstream {

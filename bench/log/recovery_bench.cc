@@ -6,8 +6,8 @@
 
 #include "bench/log/cpu_meter.h"
 #include "bench/log/stamp_run.h"
+#include "log/dir/log_directory.h"
 #include "log/io/blocking_queue.h"
-#include "log/log_directory.h"
 #include "tests/support/batches.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"

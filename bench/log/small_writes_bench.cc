@@ -8,7 +8,7 @@
 #include <array>
 #include <string>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/support/temp_dir.h"
 
 namespace slipstream {

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

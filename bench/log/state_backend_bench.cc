@@ -6,7 +6,7 @@
 
 #include "log/state/caching_backend.h"
 #include "log/state/heap_backend.h"
-#include "log/state/rocksdb_backend.h"
+#include "log/state/rocksdb/rocksdb_backend.h"
 #include "log/state/typed_state.h"
 #include "tests/support/temp_dir.h"
 

@@ -1,7 +1,7 @@
 // How fast are batches stepped over and their CRCs checked, in memory?
 #include <benchmark/benchmark.h>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 #include "tests/support/batches.h"
 
 namespace slipstream {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bench/allocations.h"
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/fetch.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "bench/allocations.h"
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

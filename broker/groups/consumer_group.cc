@@ -8,8 +8,8 @@
 #include <span>
 #include <utility>
 
-#include "log/bytes.h"
-#include "log/uuid.h"
+#include "log/base/bytes.h"
+#include "log/base/uuid.h"
 
 namespace slipstream {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/join_group.h"
 #include "session/wire/messages/sync_group.h"

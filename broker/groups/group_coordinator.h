@@ -13,7 +13,7 @@
 #include "broker/groups/group_offsets.h"
 #include "broker/groups/group_timeouts.h"
 #include "broker/partition/delayed_operation.h"
-#include "session/authorizer.h"
+#include "session/server/authorizer.h"
 #include "session/wire/messages/delete_groups.h"
 #include "session/wire/messages/describe_groups.h"
 #include "session/wire/messages/heartbeat.h"

@@ -8,8 +8,8 @@
 #include <optional>
 #include <utility>
 
-#include "log/meta_properties.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/dir/meta_properties.h"
 
 namespace slipstream {
 namespace {

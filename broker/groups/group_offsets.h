@@ -13,14 +13,14 @@
 #include <string>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/clock.h"
+#include "log/base/asio.h"
+#include "log/base/clock.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 #include "log/state/container_codec.h"
 #include "log/state/heap_backend.h"
 #include "log/state/typed_state.h"
-#include "log/topic_partition.h"
 
 namespace slipstream {
 

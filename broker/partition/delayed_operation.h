@@ -16,9 +16,9 @@
 #include "broker/partition/high_watermark_waits.h"
 #include "broker/partition/partition_watchers.h"
 #include "broker/partition/timing_wheel.h"
-#include "log/asio.h"
-#include "log/clock.h"
-#include "session/server.h"
+#include "log/base/asio.h"
+#include "log/base/clock.h"
+#include "session/server/server.h"
 
 namespace slipstream {
 

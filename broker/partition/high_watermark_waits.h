@@ -4,7 +4,7 @@
 
 #include <boost/intrusive/set.hpp>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "broker/hosted_partition.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/file_io.h"
 
 namespace slipstream {

@@ -2,7 +2,7 @@
 
 #include <boost/asio/this_coro.hpp>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <limits>
 
-#include "log/batch_header_reader.h"
-#include "log/check.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/segment/batch_header_reader.h"
 
 namespace slipstream {
 namespace {

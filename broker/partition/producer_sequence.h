@@ -6,10 +6,10 @@
 
 #include <optional>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "log/partition_log.h"
 #include "log/producer_state.h"
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 #include "session/wire/kafka_error.h"
 
 namespace slipstream {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstring>
 
-#include "log/control_record.h"
-#include "log/record_batch.h"
+#include "log/record/control_record.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

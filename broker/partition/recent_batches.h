@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "fetcher/log_responses.h"
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "log/partition_log.h"
 
 namespace slipstream {

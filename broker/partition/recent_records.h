@@ -8,8 +8,8 @@
 #include <memory>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/offset.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

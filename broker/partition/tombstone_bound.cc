@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "log/trouble.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "broker/partition/in_sync_replicas.h"
-#include "log/clock.h"
+#include "log/base/clock.h"
 #include "log/partition_log.h"
 
 namespace slipstream {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/crc32c.h"
+#include "log/record/crc32c.h"
 
 namespace slipstream {
 namespace {

@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
-#include "log/many_logs.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/dir/many_logs.h"
 
 namespace slipstream {
 

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/log_manager.h"
 
 namespace slipstream {

@@ -6,7 +6,7 @@
 #include "broker/replicas/partition_fetchers.h"
 #include "fetcher/fetcher_config.h"
 #include "log/log_manager.h"
-#include "session/client_config.h"
+#include "session/client/client_config.h"
 
 namespace slipstream {
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "broker/partition/partition_watchers.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "log/partition_log.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
 #include "session/wire/messages/fetch.h"
 
 namespace slipstream {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/replicas/fetcher_threads.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/error_status.h"
 
 namespace slipstream {

@@ -15,7 +15,7 @@
 #include "fetcher/follow_notice.h"
 #include "fetcher/partition_snapshot.h"
 #include "log/log_manager.h"
-#include "session/client_config.h"
+#include "session/client/client_config.h"
 
 namespace slipstream {
 

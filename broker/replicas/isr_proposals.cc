@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/debug_log.h"
+#include "log/base/debug_log.h"
 
 namespace slipstream {
 

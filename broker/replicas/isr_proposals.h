@@ -7,7 +7,7 @@
 #include <map>
 
 #include "broker/isr_decider.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

@@ -8,9 +8,9 @@
 #include "fetcher/fetch_events.h"
 #include "fetcher/threads/initial_fetch_state.h"
 #include "fetcher/threads/log_owner.h"
-#include "log/asio.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/asio.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

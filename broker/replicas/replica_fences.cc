@@ -10,8 +10,8 @@
 #include <span>
 #include <tuple>
 
-#include "log/crc32c.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/record/crc32c.h"
 
 namespace slipstream {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "session/authorizer.h"
+#include "session/server/authorizer.h"
 #include "session/wire/messages/describe_groups.h"
 #include "session/wire/messages/metadata.h"
 

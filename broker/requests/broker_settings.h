@@ -12,9 +12,9 @@
 
 #include "broker/requests/error_responses.h"
 #include "broker/requests/named_once.h"
-#include "log/append_turn.h"
+#include "log/base/append_turn.h"
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 #include "log/state/map_file.h"
 
 namespace slipstream {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/topic_catalog.h"
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/io/file_io.h"
 #include "session/wire/messages/alter_configs.h"
 #include "session/wire/messages/create_topics.h"

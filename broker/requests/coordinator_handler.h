@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "log/offset.h"
-#include "session/authorizer.h"
+#include "log/base/offset.h"
 #include "session/endpoint.h"
+#include "session/server/authorizer.h"
 #include "session/wire/messages/find_coordinator.h"
 
 namespace slipstream {

@@ -10,7 +10,7 @@
 #include "broker/requests/configs_handler.h"
 #include "broker/requests/named_once.h"
 #include "broker/topic_name.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "broker/requests/api_error.h"
 #include "broker/topic_catalog.h"
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/io/file_io.h"
 #include "session/wire/messages/create_partitions.h"
 #include "session/wire/messages/create_topics.h"

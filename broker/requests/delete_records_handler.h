@@ -3,7 +3,7 @@
 
 #include "broker/partition/delayed_operation.h"
 #include "broker/topic_catalog.h"
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "session/wire/messages/delete_records.h"
 
 namespace slipstream {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "broker/topic_catalog.h"
-#include "log/asio.h"
-#include "session/authorizer.h"
+#include "log/base/asio.h"
+#include "session/server/authorizer.h"
 #include "session/wire/messages/delete_topics.h"
 
 namespace slipstream {

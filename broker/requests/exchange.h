@@ -6,9 +6,9 @@
 
 #include "broker/requests/error_responses.h"
 #include "broker/requests/request_rights.h"
-#include "log/asio.h"
-#include "log/status.h"
-#include "session/authorizer.h"
+#include "log/base/asio.h"
+#include "log/base/status.h"
+#include "session/server/authorizer.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/api_versions.h"
 

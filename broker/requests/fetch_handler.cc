@@ -5,7 +5,7 @@
 
 #include "broker/requests/session_watch.h"
 #include "fetcher/log_responses.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/codec.h"
 
 namespace slipstream {

@@ -15,7 +15,7 @@
 #include "broker/requests/metered_client.h"
 #include "broker/topic_catalog.h"
 #include "session/fetch_session_cache.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "throttle/leader_throttle.h"
 
 namespace slipstream {

@@ -1,7 +1,7 @@
 // DescribeLogDirs: what kafka-log-dirs.sh shows of this broker.
 #pragma once
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/log_manager.h"
 #include "session/wire/messages/describe_log_dirs.h"
 

@@ -6,7 +6,7 @@
 
 #include "broker/requests/create_topics_handler.h"
 #include "broker/topic_name.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "broker/topic_catalog.h"
-#include "log/asio.h"
-#include "session/authorizer.h"
+#include "log/base/asio.h"
 #include "session/endpoint.h"
+#include "session/server/authorizer.h"
 #include "session/wire/messages/metadata.h"
 
 namespace slipstream {

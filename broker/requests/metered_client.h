@@ -9,8 +9,8 @@
 #include <string>
 
 #include "broker/client_quotas.h"
-#include "log/clock.h"
-#include "session/server.h"
+#include "log/base/clock.h"
+#include "session/server/server.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/requests/produce_checks.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/produce.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/requests/api_error.h"
-#include "log/check.h"
+#include "log/base/check.h"
 #include "log/io/log_writer.h"
 
 namespace slipstream {

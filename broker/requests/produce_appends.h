@@ -9,7 +9,7 @@
 
 #include "broker/partition/producer_sequence.h"
 #include "broker/requests/produce_handler.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "log/compression.h"
-#include "log/record.h"
-#include "log/record_scan.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
+#include "log/record/record_scan.h"
 
 namespace slipstream {
 namespace {

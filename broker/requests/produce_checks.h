@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/clock.h"
+#include "log/base/bytes.h"
+#include "log/base/clock.h"
 #include "log/log_config.h"
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 #include "session/wire/kafka_error.h"
 
 namespace slipstream {

@@ -10,8 +10,8 @@
 #include "broker/requests/api_error.h"
 #include "broker/requests/produce_appends.h"
 #include "broker/requests/recompression.h"
-#include "log/check.h"
-#include "log/clock.h"
+#include "log/base/check.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 namespace {

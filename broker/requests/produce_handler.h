@@ -15,7 +15,7 @@
 #include "broker/requests/produce_checks.h"
 #include "broker/topic_catalog.h"
 #include "broker/transactions.h"
-#include "log/append_turn.h"
+#include "log/base/append_turn.h"
 #include "log/io/file_io.h"
 #include "session/wire/messages/produce.h"
 

@@ -4,9 +4,9 @@
 
 #include <optional>
 
-#include "log/compression.h"
-#include "log/crc32c.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/record/compression.h"
+#include "log/record/crc32c.h"
 
 namespace slipstream {
 namespace {

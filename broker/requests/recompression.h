@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/topic_settings.h"
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

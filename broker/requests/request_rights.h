@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "session/api_rights.h"
-#include "session/authorizer.h"
+#include "session/server/authorizer.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/offset_fetch.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/requests/marker_results.h"
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream {
 namespace {

@@ -4,9 +4,9 @@
 #include <optional>
 
 #include "controller/controller_service.h"
-#include "log/directory_lock.h"
-#include "log/meta_properties.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/dir/directory_lock.h"
+#include "log/dir/meta_properties.h"
 
 namespace slipstream {
 

@@ -8,9 +8,9 @@
 
 #include "broker/requests/coordinator_handler.h"
 #include "broker/topic_settings.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/endpoint.h"
 #include "session/wire/messages/leader_and_isr.h"
 #include "session/wire/messages/metadata.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/replicas/isr_messages.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/messages/broker_heartbeat.h"
 #include "session/wire/messages/broker_registration.h"
 #include "session/wire/messages/metadata.h"

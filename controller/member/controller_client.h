@@ -12,10 +12,10 @@
 
 #include "broker/isr_decider.h"
 #include "controller/state_version.h"
-#include "log/async_event.h"
-#include "log/clock.h"
-#include "log/uuid.h"
-#include "session/reopening_connection.h"
+#include "log/base/async_event.h"
+#include "log/base/clock.h"
+#include "log/base/uuid.h"
+#include "session/client/reopening_connection.h"
 
 namespace slipstream {
 

@@ -2,10 +2,10 @@
 
 #include <optional>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
+#include "log/base/status.h"
 #include "log/io/disk_call.h"
 #include "log/state/container_codec.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

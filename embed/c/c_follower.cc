@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "embed/c/follower_handle.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream::c {
 namespace {

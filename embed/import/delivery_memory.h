@@ -7,7 +7,7 @@
 #include <mutex>
 #include <utility>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

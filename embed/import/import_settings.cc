@@ -7,7 +7,7 @@
 #include <array>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

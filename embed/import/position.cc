@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "fetcher/client/fetched_batches.h"
-#include "log/crc32c.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/record/crc32c.h"
 
 namespace slipstream {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "fetcher/client/key_marks.h"
 #include "fetcher/client/same_topic.h"
+#include "log/base/uuid.h"
 #include "log/leader_epoch_cache.h"
-#include "log/record_batch.h"
-#include "log/uuid.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "fetcher/client/aborted_batches.h"
-#include "log/compression.h"
-#include "log/crc32c.h"
-#include "log/record.h"
-#include "log/record_batch.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/record/compression.h"
+#include "log/record/crc32c.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

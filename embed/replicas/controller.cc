@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <limits>
 
-#include "controller/elections.h"
-#include "controller/eligible_replicas.h"
-#include "controller/replica_assignment.h"
+#include "controller/elections/elections.h"
+#include "controller/elections/eligible_replicas.h"
+#include "controller/elections/replica_assignment.h"
 
 namespace slipstream::controller {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "embed/status_code.h"
-#include "log/bytes.h"
-#include "log/status.h"
+#include "log/base/bytes.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "embed/replicas/conversions.h"
-#include "log/directory_lock.h"
-#include "log/meta_properties.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/dir/directory_lock.h"
+#include "log/dir/meta_properties.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {

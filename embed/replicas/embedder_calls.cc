@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "embed/callback_thread.h"
-#include "log/check.h"
+#include "log/base/check.h"
 #include "log/io/file_io.h"
 
 namespace slipstream {

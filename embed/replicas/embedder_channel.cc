@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "embed/replicas/conversions.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

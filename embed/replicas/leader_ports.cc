@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "log/crc32c.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/record/crc32c.h"
 
 namespace slipstream {
 namespace {

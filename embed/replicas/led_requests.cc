@@ -9,7 +9,7 @@
 #include "broker/requests/txn_markers_handler.h"
 #include "embed/replicas/conversions.h"
 #include "embed/replicas/this_process.h"
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "embed/replicas/conversions.h"
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {

@@ -11,7 +11,7 @@
 #include "embed/replicas/many_partitions.h"
 #include "embed/replicas/read_budget.h"
 #include "embed/replicas/this_process.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 namespace {

@@ -5,7 +5,7 @@
 #include <mutex>
 #include <vector>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {

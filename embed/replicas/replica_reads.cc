@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "embed/replicas/conversions.h"
-#include "log/on_pool.h"
-#include "log/record_batch.h"
-#include "log/status.h"
+#include "log/base/on_pool.h"
+#include "log/base/status.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

@@ -8,7 +8,7 @@
 #include "broker/broker.h"
 #include "broker/logs_turn.h"
 #include "embed/replicas/waiting_reads.h"
-#include "log/worker_pool.h"
+#include "log/base/worker_pool.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {

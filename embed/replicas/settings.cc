@@ -13,7 +13,7 @@
 
 #include "embed/absolute_paths.h"
 #include "fetcher/fetcher_bounds.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "settings/log_level.h"
 #include "settings/log_properties.h"
 #include "settings/properties.h"

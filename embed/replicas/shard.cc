@@ -15,8 +15,8 @@
 
 #include "broker/replicas/fetcher_threads.h"
 #include "embed/replicas/leader_ports.h"
+#include "log/base/status.h"
 #include "log/io/io_ring.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "session/server.h"
+#include "session/server/server.h"
 
 namespace slipstream {
 

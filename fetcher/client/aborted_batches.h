@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 #include "session/wire/messages/fetch.h"
 
 namespace slipstream {

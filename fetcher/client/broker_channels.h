@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "fetcher/client/fetch_channel.h"
-#include "session/link_width.h"
+#include "session/client/link_width.h"
 
 namespace slipstream {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "fetcher/client/partition_error.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -10,8 +10,8 @@
 #include "fetcher/client/aborted_batches.h"
 #include "fetcher/client/fetched_batches.h"
 #include "fetcher/client/partition_reader.h"
-#include "log/record.h"
-#include "log/record_batch.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

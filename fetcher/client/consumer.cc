@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fetcher/client/broker_channels.h"
-#include "log/debug_log.h"
+#include "log/base/debug_log.h"
 
 namespace slipstream {
 

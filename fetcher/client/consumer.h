@@ -12,9 +12,9 @@
 
 #include "fetcher/client/cursor.h"
 #include "fetcher/client/read_connection.h"
-#include "log/clock.h"
-#include "log/task_group.h"
-#include "session/cluster_metadata.h"
+#include "log/base/clock.h"
+#include "log/base/task_group.h"
+#include "session/client/cluster_metadata.h"
 #include "throttle/byte_rate_limit.h"
 #include "throttle/replication_quota.h"
 

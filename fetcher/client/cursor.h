@@ -9,9 +9,9 @@
 #include <optional>
 #include <utility>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream {

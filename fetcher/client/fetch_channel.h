@@ -14,7 +14,7 @@
 #include "fetcher/lane/response_size.h"
 #include "fetcher/lane/withheld_records.h"
 #include "fetcher/wait_clock.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "session/fetch_session.h"
 
 namespace slipstream {

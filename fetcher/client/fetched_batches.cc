@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
-#include "log/compression.h"
-#include "log/old_message.h"
-#include "log/record_batch_writer.h"
-#include "log/status.h"
-#include "log/trouble.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
+#include "log/record/compression.h"
+#include "log/record/old_message.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream {
 namespace {

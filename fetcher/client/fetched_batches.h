@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "log/record.h"
-#include "log/record_batch.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

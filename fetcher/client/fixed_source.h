@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "session/cluster_metadata.h"
+#include "session/client/cluster_metadata.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream {

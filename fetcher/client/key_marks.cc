@@ -7,8 +7,8 @@
 
 #include <algorithm>
 
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 
 namespace slipstream {
 

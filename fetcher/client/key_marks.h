@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/asio.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

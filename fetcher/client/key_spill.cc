@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <span>
 
-#include "log/crc32c.h"
+#include "log/record/crc32c.h"
 
 namespace slipstream {
 namespace {

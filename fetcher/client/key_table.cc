@@ -8,7 +8,7 @@
 #include <bit>
 #include <vector>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

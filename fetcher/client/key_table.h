@@ -19,7 +19,7 @@
 #include <utility>
 
 #include "fetcher/client/key_spill.h"
-#include "log/record.h"
+#include "log/record/record.h"
 
 namespace slipstream {
 

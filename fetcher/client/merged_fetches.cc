@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "fetcher/lane/withheld_records.h"
-#include "log/async_event.h"
-#include "log/record_batch.h"
+#include "log/base/async_event.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

@@ -3,9 +3,9 @@
 #include <optional>
 
 #include "fetcher/client/fetched_batches.h"
-#include "log/compression.h"
-#include "log/old_message.h"
-#include "log/record_batch_writer.h"
+#include "log/record/compression.h"
+#include "log/record/old_message.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream {
 namespace {

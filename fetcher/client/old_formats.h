@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 
 namespace slipstream {
 

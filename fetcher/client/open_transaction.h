@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 #include "session/wire/messages/fetch.h"
 
 namespace slipstream {

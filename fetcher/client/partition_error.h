@@ -8,8 +8,8 @@
 
 #include <string>
 
-#include "log/topic_partition.h"
-#include "log/trouble.h"
+#include "log/base/topic_partition.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 

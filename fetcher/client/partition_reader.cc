@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "fetcher/client/partition_error.h"
-#include "log/async_event.h"
-#include "log/record_batch.h"
-#include "log/status.h"
+#include "log/base/async_event.h"
+#include "log/base/status.h"
+#include "log/record/record_batch.h"
 #include "session/admin/broker_connections.h"
-#include "session/backoff.h"
+#include "session/client/backoff.h"
 
 namespace slipstream {
 

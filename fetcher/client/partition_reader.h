@@ -15,9 +15,9 @@
 #include "fetcher/client/read_connection.h"
 #include "fetcher/lane/held_back.h"
 #include "fetcher/lane/withheld_records.h"
-#include "log/task_group.h"
-#include "log/topic_partition.h"
-#include "session/cluster_metadata.h"
+#include "log/base/task_group.h"
+#include "log/base/topic_partition.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

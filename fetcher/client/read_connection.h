@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "session/client_config.h"
-#include "session/cluster_metadata.h"
+#include "session/client/client_config.h"
+#include "session/client/cluster_metadata.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream {

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "log/record.h"
+#include "log/record/record.h"
 
 namespace slipstream {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "fetcher/client/committed_batches.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

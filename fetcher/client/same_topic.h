@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "fetcher/client/record_fingerprint.h"
-#include "log/uuid.h"
+#include "log/base/uuid.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream {

@@ -9,8 +9,8 @@
 #include <iterator>
 #include <utility>
 
-#include "log/status.h"
-#include "log/topic_partition.h"
+#include "log/base/status.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 namespace {

@@ -9,8 +9,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/deletion_settings.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

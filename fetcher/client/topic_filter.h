@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "fetcher/topic_patterns.h"
-#include "log/status.h"
-#include "session/cluster_metadata.h"
+#include "log/base/status.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

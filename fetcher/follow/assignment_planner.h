@@ -7,8 +7,8 @@
 #include "fetcher/follow/partition_copy.h"
 #include "fetcher/follow/read_replicas.h"
 #include "fetcher/source/topic_selection.h"
-#include "log/clock.h"
-#include "session/cluster_metadata.h"
+#include "log/base/clock.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include <functional>
 
 #include "fetcher/follow/partition_copy.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/threaded_queue.h"
 #include "log/log_manager.h"
 

@@ -1,7 +1,7 @@
 // Decides whether metadata about a partition's leader is newer than what is known. Pure.
 #pragma once
 
-#include "session/cluster_metadata.h"
+#include "session/client/cluster_metadata.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "fetcher/follow_notice.h"
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "session/endpoint.h"
 
 namespace slipstream {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "fetcher/follow_notice.h"
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "session/login/login.h"
 #include "session/security/security_config.h"
 

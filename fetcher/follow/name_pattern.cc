@@ -9,7 +9,7 @@
 #include <array>
 
 #include "fetcher/follow/capturing_pattern.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "fetcher/follow_notice.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "fetcher/follow/notice_joiner.h"
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

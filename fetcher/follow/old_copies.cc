@@ -7,7 +7,7 @@
 
 #include "fetcher/client/same_topic.h"
 #include "fetcher/source/refresh_schedule.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

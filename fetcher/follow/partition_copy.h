@@ -9,9 +9,9 @@
 #include "fetcher/follow/partition_trouble.h"
 #include "fetcher/partition_progress.h"
 #include "fetcher/source/repeated_finding.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
-#include "session/cluster_metadata.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 

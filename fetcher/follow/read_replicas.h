@@ -4,9 +4,9 @@
 #include <map>
 #include <optional>
 
-#include "log/clock.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/clock.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

@@ -3,9 +3,9 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/strip.h>
 
-#include "log/directory_health.h"
-#include "log/status.h"
-#include "log/trouble.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
+#include "log/dir/directory_health.h"
 #include "session/wire/error_status.h"
 
 namespace slipstream {

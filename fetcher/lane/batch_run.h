@@ -3,8 +3,8 @@
 
 #include <absl/status/status.h>
 
-#include "log/bytes.h"
-#include "log/offset.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -5,7 +5,7 @@
 
 #include "fetcher/client/fetched_batches.h"
 #include "fetcher/client/same_topic.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -1,7 +1,7 @@
 // What to do about each error code of a partition in a fetch response (FT-31, FT-33). Pure.
 #pragma once
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "session/wire/kafka_error.h"
 
 namespace slipstream {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/debug_log.h"
-#include "session/backoff.h"
-#include "session/link_width.h"
+#include "log/base/check.h"
+#include "log/base/debug_log.h"
+#include "session/client/backoff.h"
+#include "session/client/link_width.h"
 
 namespace slipstream {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "fetcher/lane/fetch_lane.h"
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

@@ -10,9 +10,9 @@
 #include "fetcher/lane/batch_run.h"
 #include "fetcher/lane/copied_records.h"
 #include "fetcher/lane/fetch_error.h"
-#include "log/debug_log.h"
-#include "log/old_message.h"
-#include "log/trouble.h"
+#include "log/base/debug_log.h"
+#include "log/base/trouble.h"
+#include "log/record/old_message.h"
 #include "session/wire/error_status.h"
 
 namespace slipstream {

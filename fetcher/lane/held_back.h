@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 

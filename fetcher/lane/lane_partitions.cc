@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "fetcher/client/read_connection.h"
-#include "log/check.h"
-#include "log/debug_log.h"
-#include "log/trouble.h"
-#include "session/backoff.h"
+#include "log/base/check.h"
+#include "log/base/debug_log.h"
+#include "log/base/trouble.h"
+#include "session/client/backoff.h"
 #include "session/wire/error_status.h"
 
 namespace slipstream {

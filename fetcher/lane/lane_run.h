@@ -8,9 +8,9 @@
 #include <functional>
 #include <utility>
 
-#include "log/asio.h"
-#include "log/async_event.h"
-#include "log/clock.h"
+#include "log/base/asio.h"
+#include "log/base/async_event.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 

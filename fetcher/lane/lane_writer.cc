@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

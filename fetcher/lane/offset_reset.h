@@ -3,7 +3,7 @@
 
 #include <absl/strings/string_view.h>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "log/check.h"
-#include "log/offset.h"
+#include "log/base/check.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

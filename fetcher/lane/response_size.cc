@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

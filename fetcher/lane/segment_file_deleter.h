@@ -6,9 +6,9 @@
 
 #include "fetcher/fetch_events.h"
 #include "fetcher/lane/lane_run.h"
-#include "log/deleted_files.h"
 #include "log/io/file_io.h"
 #include "log/partition_log.h"
+#include "log/segment/deleted_files.h"
 
 namespace slipstream {
 

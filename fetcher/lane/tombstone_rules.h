@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -11,8 +11,8 @@
 #include "fetcher/lane/fetch_error.h"
 #include "fetcher/lane/truncation.h"
 #include "fetcher/source/refresh_schedule.h"
-#include "log/status.h"
-#include "log/trouble.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 namespace {

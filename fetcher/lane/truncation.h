@@ -1,8 +1,8 @@
 // Computes where to truncate a log so that it agrees with the leader's (FT-14, KIP-101, KIP-279). Pure.
 #pragma once
 
+#include "log/base/offset.h"
 #include "log/leader_epoch_cache.h"
-#include "log/offset.h"
 
 namespace slipstream {
 

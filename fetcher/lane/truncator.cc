@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <map>
 
-#include "log/debug_log.h"
-#include "log/status.h"
-#include "log/trouble.h"
+#include "log/base/debug_log.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 namespace {

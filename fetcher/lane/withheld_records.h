@@ -11,7 +11,7 @@
 #include <limits>
 #include <string>
 
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 #include "session/wire/messages/fetch.h"
 
 namespace slipstream {

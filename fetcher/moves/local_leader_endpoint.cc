@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fetcher/log_responses.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

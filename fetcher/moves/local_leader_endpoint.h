@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "fetcher/moves/log_view.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/aligned_buffer.h"
 #include "session/leader_endpoint.h"
 

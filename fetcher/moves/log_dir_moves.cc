@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "fetcher/moves/local_leader_endpoint.h"
-#include "log/directory_health.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/dir/directory_health.h"
 
 namespace slipstream {
 namespace {

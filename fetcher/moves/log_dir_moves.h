@@ -14,7 +14,7 @@
 
 #include "fetcher/fetcher_manager.h"
 #include "fetcher/threads/log_owner.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/log_manager.h"
 
 namespace slipstream {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "fetcher/follow/name_pattern.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

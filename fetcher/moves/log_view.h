@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "fetcher/threads/log_owner.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "fetcher/follow_notice.h"
-#include "log/clock.h"
-#include "session/cluster_metadata.h"
+#include "log/base/clock.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

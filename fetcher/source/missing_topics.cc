@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/trouble.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 

@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "log/task_group.h"
+#include "log/base/task_group.h"
 #include "session/admin/admin.h"
 
 namespace slipstream {

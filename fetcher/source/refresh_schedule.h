@@ -5,9 +5,9 @@
 #include <chrono>
 #include <optional>
 
-#include "log/check.h"
-#include "log/clock.h"
-#include "session/backoff.h"
+#include "log/base/check.h"
+#include "log/base/clock.h"
+#include "session/client/backoff.h"
 
 namespace slipstream {
 

@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "fetcher/client/selection.h"
-#include "log/debug_log.h"
-#include "log/status.h"
-#include "session/backoff.h"
+#include "log/base/debug_log.h"
+#include "log/base/status.h"
+#include "session/client/backoff.h"
 
 namespace slipstream {
 namespace {

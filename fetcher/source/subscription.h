@@ -17,8 +17,8 @@
 #include "fetcher/source/refresh_schedule.h"
 #include "fetcher/source/topic_selection.h"
 #include "fetcher/source/watched_topics.h"
-#include "log/task_group.h"
-#include "session/cluster_client.h"
+#include "log/base/task_group.h"
+#include "session/client/cluster_client.h"
 
 namespace slipstream {
 

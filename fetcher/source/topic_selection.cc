@@ -8,7 +8,7 @@
 
 #include "fetcher/client/selection.h"
 #include "fetcher/client/topic_filter.h"
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -11,7 +11,7 @@
 
 #include "fetcher/follow/notice_reporter.h"
 #include "fetcher/topic_patterns.h"
-#include "session/cluster_metadata.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

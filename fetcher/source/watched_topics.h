@@ -11,7 +11,7 @@
 
 #include "fetcher/source/missing_topics.h"
 #include "fetcher/source/repeated_finding.h"
-#include "session/cluster_metadata.h"
+#include "session/client/cluster_metadata.h"
 
 namespace slipstream {
 

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

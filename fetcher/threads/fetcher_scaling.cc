@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/debug_log.h"
+#include "log/base/check.h"
+#include "log/base/debug_log.h"
 
 namespace slipstream {
 namespace {

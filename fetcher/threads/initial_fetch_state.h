@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "fetcher/partition_progress.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "log/partition_log.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
 
 namespace slipstream {
 

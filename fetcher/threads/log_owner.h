@@ -3,8 +3,8 @@
 
 #include <functional>
 
+#include "log/base/topic_partition.h"
 #include "log/partition_log.h"
-#include "log/topic_partition.h"
 
 namespace slipstream {
 

@@ -5,7 +5,7 @@
 #include <cmath>
 #include <cstdint>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 

@@ -10,9 +10,9 @@
 #include <optional>
 #include <set>
 
-#include "log/batch_header_reader.h"
-#include "log/segment_name.h"
-#include "log/status.h"
+#include "log/base/status.h"
+#include "log/segment/batch_header_reader.h"
+#include "log/segment/segment_name.h"
 
 namespace slipstream {
 namespace {

@@ -4,8 +4,8 @@
 #include <atomic>
 
 #include "fetcher/tier/tier_rebuild.h"
-#include "log/asio.h"
-#include "log/worker_pool.h"
+#include "log/base/asio.h"
+#include "log/base/worker_pool.h"
 
 namespace slipstream {
 

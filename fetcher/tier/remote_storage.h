@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "log/leader_epoch_cache.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
-#include "log/uuid.h"
 
 namespace slipstream {
 

@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "log/check.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "fetcher/tier/remote_storage.h"
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "log/remote_log_state.h"
 
 namespace slipstream {

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "log/compression.h"
+#include "log/base/status.h"
 #include "log/log_config.h"
-#include "log/status.h"
+#include "log/record/compression.h"
 
 namespace slipstream {
 namespace {

@@ -17,8 +17,8 @@
 #include "log/compaction/batch_rewrite.h"
 #include "log/compaction/offset_map.h"
 #include "log/compaction/transaction_filter.h"
-#include "log/record.h"
-#include "log/record_batch.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "log/check.h"
-#include "log/compression.h"
-#include "log/crc32c.h"
-#include "log/varint.h"
+#include "log/base/check.h"
+#include "log/record/compression.h"
+#include "log/record/crc32c.h"
+#include "log/record/varint.h"
 
 namespace slipstream {
 namespace {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <span>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

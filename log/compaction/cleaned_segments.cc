@@ -4,9 +4,9 @@
 
 #include <string>
 
+#include "log/base/status.h"
 #include "log/io/blocking_queue.h"
-#include "log/segment_name.h"
-#include "log/status.h"
+#include "log/segment/segment_name.h"
 
 namespace slipstream {
 namespace {

@@ -10,8 +10,8 @@
 
 #include "log/io/file_io.h"
 #include "log/partition_log.h"
-#include "log/record_batch.h"
-#include "log/segment.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment.h"
 
 namespace slipstream {
 

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/compaction/segment_groups.h"
-#include "log/segment_name.h"
-#include "log/segment_scan.h"
-#include "log/status.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/segment_scan.h"
 
 namespace slipstream {
 namespace {

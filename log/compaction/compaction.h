@@ -26,7 +26,7 @@
 #include "log/compaction/transaction_filter.h"
 #include "log/io/file_io.h"
 #include "log/partition_log.h"
-#include "log/transaction_index.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 

@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "log/base/status.h"
 #include "log/log_bounds.h"
-#include "log/status.h"
 
 namespace slipstream {
 

@@ -7,9 +7,9 @@
 #include <functional>
 #include <system_error>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/io/disk_call.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -6,8 +6,8 @@
 #include <array>
 #include <cmath>
 
-#include "log/check.h"
-#include "log/uuid.h"
+#include "log/base/check.h"
+#include "log/base/uuid.h"
 
 namespace slipstream {
 namespace {

@@ -11,8 +11,8 @@
 #include <optional>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/offset.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

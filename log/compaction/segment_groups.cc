@@ -1,6 +1,6 @@
 #include "log/compaction/segment_groups.h"
 
-#include "log/segment_name.h"
+#include "log/segment/segment_name.h"
 
 namespace slipstream {
 

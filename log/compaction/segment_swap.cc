@@ -6,9 +6,9 @@
 #include <initializer_list>
 #include <memory>
 
-#include "log/segment_name.h"
-#include "log/status.h"
-#include "log/trouble.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
+#include "log/segment/segment_name.h"
 
 namespace slipstream {
 namespace {

@@ -8,8 +8,8 @@
 #include <span>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 
 namespace slipstream {
 

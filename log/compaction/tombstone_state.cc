@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <string>
 
+#include "log/base/offset.h"
 #include "log/io/file_io.h"
-#include "log/offset.h"
 
 namespace slipstream {
 

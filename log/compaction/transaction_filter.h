@@ -9,8 +9,8 @@
 #include <span>
 #include <vector>
 
-#include "log/record_batch.h"
-#include "log/transaction_index.h"
+#include "log/record/record_batch.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <new>
 
-#include "log/rounding.h"
+#include "log/base/rounding.h"
 
 namespace slipstream {
 namespace {

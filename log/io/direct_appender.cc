@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cstring>
 
-#include "log/check.h"
-#include "log/rounding.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/rounding.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 DirectAppender::DirectAppender(std::shared_ptr<File> file, DirectAlignment alignment, uint64_t end, uint64_t size_max)

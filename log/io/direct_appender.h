@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/io/aligned_buffer.h"
 #include "log/io/file_io.h"
 

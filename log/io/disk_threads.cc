@@ -6,7 +6,7 @@
 #include <atomic>
 #include <system_error>
 
-#include "log/block_signals.h"
+#include "log/base/block_signals.h"
 
 namespace slipstream {
 namespace {

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

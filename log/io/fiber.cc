@@ -7,7 +7,7 @@
 #include <new>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 #ifdef ABSL_HAVE_ADDRESS_SANITIZER
 #include <sanitizer/common_interface_defs.h>

@@ -19,10 +19,10 @@
 #include <string>
 #include <vector>
 
-#include "log/append_turn.h"
-#include "log/asio.h"
-#include "log/bytes.h"
-#include "log/offset.h"
+#include "log/base/append_turn.h"
+#include "log/base/asio.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

@@ -1,6 +1,6 @@
 // IoQueue: what a queue does if it has no better way.
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 
 namespace slipstream {
 

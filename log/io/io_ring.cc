@@ -12,7 +12,7 @@
 #include <new>
 #include <system_error>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "log/io/disk_threads.h"
 #include "log/io/errno_meaning.h"
 #include "log/io/threaded_queue.h"
@@ -63,7 +63,7 @@ IoRing::~IoRing() {
 
 absl::StatusOr<std::unique_ptr<IoRing>> IoRing::Create(asio::io_context& io, unsigned operations_max) {
   // Not IORING_SETUP_DEFER_TASKRUN. With it Linux 7.3 sometimes holds completions back without writing the eventfd,
-  // and the thread then waits for ever: see DurableCopyTest in tests/disk.
+  // and the thread then waits for ever: see DurableCopyTest in tests/system/disk.
   std::unique_ptr<IoRing> ring(new IoRing(io, operations_max));
   const int made = io_uring_queue_init(operations_max, &ring->ring_, /*flags=*/0);
   if (made < 0) {

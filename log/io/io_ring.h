@@ -15,7 +15,7 @@
 #include <memory>
 #include <vector>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/file_io.h"
 #include "log/io/ring_request.h"
 

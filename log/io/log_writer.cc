@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/threaded_queue.h"
 
 namespace slipstream {

@@ -1,6 +1,6 @@
 #include "log/io/make_directory.h"
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -12,14 +12,14 @@
 #include <cerrno>
 #include <system_error>
 
+#include "log/base/status.h"
+#include "log/base/trouble.h"
 #include "log/io/direct_alignment.h"
 #include "log/io/errno_meaning.h"
 #include "log/io/file_io.h"
 #include "log/io/file_owner.h"
 #include "log/io/open_files.h"
 #include "log/io/page_cache.h"
-#include "log/status.h"
-#include "log/trouble.h"
 
 namespace slipstream {
 namespace {

@@ -8,7 +8,7 @@
 #include <exception>
 #include <utility>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/disk_threads.h"
 
 namespace slipstream {

@@ -1,6 +1,6 @@
 #include "log/state/caching_backend.h"
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

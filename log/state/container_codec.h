@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "log/base/uuid.h"
 #include "log/state/state_codec.h"
-#include "log/uuid.h"
 
 namespace slipstream {
 

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/checkpoint_file.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "log/dir/checkpoint_file.h"
 #include "log/state/state_codec.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/io/file_io.h"
 #include "log/state/heap_log.h"
 #include "log/state/heap_snapshot.h"

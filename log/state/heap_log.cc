@@ -6,10 +6,10 @@
 #include <array>
 #include <optional>
 
-#include "log/bytes.h"
-#include "log/crc32c.h"
+#include "log/base/bytes.h"
+#include "log/base/status.h"
+#include "log/record/crc32c.h"
 #include "log/state/state_registry.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -17,7 +17,7 @@
 #include <string>
 #include <utility>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "log/io/file_io.h"
 #include "log/state/state_backend.h"
 #include "log/state/state_batch.h"

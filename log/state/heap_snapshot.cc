@@ -5,10 +5,10 @@
 #include <array>
 #include <utility>
 
-#include "log/crc32c.h"
+#include "log/base/status.h"
 #include "log/io/make_directory.h"
+#include "log/record/crc32c.h"
 #include "log/state/state_registry.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "log/io/file_io.h"
 #include "log/state/state_backend.h"
 

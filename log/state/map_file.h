@@ -1,7 +1,7 @@
 // A file with one map, for state that changes seldom: each call opens the file, and closes it again.
 #pragma once
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 #include "log/state/heap_backend.h"
 #include "log/state/typed_state.h"
 

@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "log/state/state_batch.h"
 
 namespace slipstream {

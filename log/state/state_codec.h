@@ -17,9 +17,9 @@
 #include <tuple>
 #include <type_traits>
 
-#include "log/bytes.h"
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/bytes.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

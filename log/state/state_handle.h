@@ -11,9 +11,9 @@
 #include <tuple>
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/state/state_backend.h"
 #include "log/state/state_codec.h"
-#include "log/status.h"
 
 namespace slipstream {
 

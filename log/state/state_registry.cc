@@ -5,9 +5,9 @@
 
 #include <tuple>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/state/state_codec.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

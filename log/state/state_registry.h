@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 #include "log/state/state_backend.h"
-#include "log/topic_partition.h"
 
 namespace slipstream {
 

@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/error_status.h"
 #include "session/wire/messages/describe_log_dirs.h"

@@ -14,11 +14,11 @@
 #include <string>
 #include <vector>
 
-#include "log/record_batch.h"
-#include "log/task_group.h"
+#include "log/base/task_group.h"
+#include "log/record/record_batch.h"
 #include "session/admin/broker_connections.h"
 #include "session/admin/merged_calls.h"
-#include "session/cluster_client.h"
+#include "session/client/cluster_client.h"
 #include "session/wire/messages/create_acls.h"
 #include "session/wire/messages/create_partitions.h"
 #include "session/wire/messages/create_topics.h"

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/admin/admin.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"

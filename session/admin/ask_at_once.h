@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "log/asio.h"
-#include "log/task_group.h"
+#include "log/base/asio.h"
+#include "log/base/task_group.h"
 
 namespace slipstream {
 

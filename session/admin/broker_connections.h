@@ -7,9 +7,9 @@
 #include <memory>
 #include <utility>
 
-#include "log/trouble.h"
-#include "session/cluster_metadata.h"
-#include "session/reopening_connection.h"
+#include "log/base/trouble.h"
+#include "session/client/cluster_metadata.h"
+#include "session/client/reopening_connection.h"
 
 namespace slipstream {
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <utility>
 
-#include "log/asio.h"
-#include "log/async_event.h"
+#include "log/base/asio.h"
+#include "log/base/async_event.h"
 
 namespace slipstream {
 

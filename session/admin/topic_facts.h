@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/admin/admin.h"
 
 namespace slipstream {

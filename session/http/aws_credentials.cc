@@ -11,8 +11,8 @@
 #include <map>
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 #include "session/http/command_output.h"
 
 namespace slipstream {

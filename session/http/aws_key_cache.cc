@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "log/debug_log.h"
+#include "log/base/debug_log.h"
 #include "session/http/aws_credentials.h"
 
 namespace slipstream {

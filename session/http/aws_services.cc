@@ -13,7 +13,7 @@
 #include <ctime>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/http/json_fields.h"
 #include "session/http/xml_text.h"
 

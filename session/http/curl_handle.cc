@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/security/system_cas.h"
 #include "session/shared_library.h"
 

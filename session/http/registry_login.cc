@@ -11,7 +11,7 @@
 
 #include <algorithm>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/security/openssl_types.h"
 #include "session/security/tls_context.h"
 

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/http/curl_handle.h"
 
 namespace slipstream {

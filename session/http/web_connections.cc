@@ -10,7 +10,7 @@
 #include <cstring>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/http/curl_handle.h"
 
 namespace slipstream {

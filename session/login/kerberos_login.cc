@@ -13,7 +13,7 @@
 #include <set>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/shared_library.h"
 
 namespace slipstream {

@@ -9,9 +9,9 @@
 #include <thread>
 #include <utility>
 
-#include "log/block_signals.h"
-#include "log/debug_log.h"
-#include "session/backoff.h"
+#include "log/base/block_signals.h"
+#include "log/base/debug_log.h"
+#include "session/client/backoff.h"
 #include "session/security/wiping_scope.h"
 
 namespace slipstream {

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/host_name.h"
 #include "session/login/kerberos_login.h"
 #include "session/login/msk_login.h"

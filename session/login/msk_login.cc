@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/http/aws_credentials.h"
 #include "session/http/json_fields.h"
 #include "session/login/oauth_login.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/http/json_fields.h"
 
 namespace slipstream {

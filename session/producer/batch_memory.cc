@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

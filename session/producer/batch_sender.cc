@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/debug_log.h"
-#include "log/kernel_random.h"
-#include "session/backoff.h"
+#include "log/base/check.h"
+#include "log/base/debug_log.h"
+#include "log/base/kernel_random.h"
+#include "session/client/backoff.h"
 #include "session/producer/batch_sender_state.h"
 #include "session/producer/record_fate.h"
 #include "session/wire/error_status.h"

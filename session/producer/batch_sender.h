@@ -15,12 +15,12 @@
 #include <utility>
 #include <vector>
 
-#include "log/record_batch.h"
-#include "log/topic_partition.h"
-#include "log/trouble.h"
-#include "session/client_config.h"
-#include "session/cluster_metadata.h"
-#include "session/connection.h"
+#include "log/base/topic_partition.h"
+#include "log/base/trouble.h"
+#include "log/record/record_batch.h"
+#include "session/client/client_config.h"
+#include "session/client/cluster_metadata.h"
+#include "session/client/connection.h"
 #include "session/producer/request_size.h"
 #include "session/wire/messages/produce.h"
 

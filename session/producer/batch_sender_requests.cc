@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/kernel_random.h"
-#include "session/backoff.h"
+#include "log/base/kernel_random.h"
+#include "session/client/backoff.h"
 #include "session/producer/batch_sender.h"
 #include "session/producer/batch_sender_state.h"
 

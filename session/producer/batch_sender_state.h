@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "session/link_width.h"
+#include "session/client/link_width.h"
 #include "session/producer/batch_sender.h"
 #include "session/producer/lean_queue.h"
 

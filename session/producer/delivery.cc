@@ -8,7 +8,7 @@
 #include <limits>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/producer/record_fate.h"
 
 namespace slipstream {

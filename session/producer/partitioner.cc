@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

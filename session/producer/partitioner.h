@@ -6,7 +6,7 @@
 #include <random>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 
 namespace slipstream {
 

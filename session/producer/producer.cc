@@ -10,9 +10,9 @@
 #include <thread>
 #include <utility>
 
-#include "log/block_signals.h"
-#include "log/clock.h"
-#include "log/status.h"
+#include "log/base/block_signals.h"
+#include "log/base/clock.h"
+#include "log/base/status.h"
 #include "session/producer/delivery.h"
 #include "session/producer/producer_cluster.h"
 #include "session/producer/producer_topics.h"

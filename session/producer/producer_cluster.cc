@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/kernel_random.h"
-#include "session/backoff.h"
+#include "log/base/kernel_random.h"
+#include "session/client/backoff.h"
 #include "session/wire/messages/init_producer_id.h"
 
 namespace slipstream {

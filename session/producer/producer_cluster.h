@@ -4,7 +4,7 @@
 #include <functional>
 #include <memory>
 
-#include "session/cluster_client.h"
+#include "session/client/cluster_client.h"
 #include "session/producer/producer_config.h"
 #include "session/producer/producer_topics.h"
 

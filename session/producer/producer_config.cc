@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "log/in_range.h"
-#include "log/status.h"
+#include "log/base/in_range.h"
+#include "log/base/status.h"
 #include "session/producer/producer_bounds.h"
 
 namespace slipstream {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "log/record_batch.h"
-#include "session/client_config.h"
+#include "log/record/record_batch.h"
+#include "session/client/client_config.h"
 #include "session/endpoint.h"
 #include "session/producer/interceptors.h"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/kernel_random.h"
-#include "log/status.h"
+#include "log/base/kernel_random.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "session/cluster_metadata.h"
+#include "session/client/cluster_metadata.h"
 #include "session/producer/partitioner.h"
 #include "session/producer/record_queue.h"
 

@@ -3,9 +3,9 @@
 #include <limits>
 #include <utility>
 
-#include "log/check.h"
-#include "log/compression.h"
-#include "log/record.h"
+#include "log/base/check.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
 
 namespace slipstream {
 namespace {

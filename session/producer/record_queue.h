@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
-#include "log/record_batch_writer.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
+#include "log/record/record_batch_writer.h"
 #include "session/producer/batch_memory.h"
 #include "session/producer/batch_sender.h"
 #include "session/producer/producer_record.h"

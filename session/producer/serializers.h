@@ -12,8 +12,8 @@
 #include <string>
 #include <utility>
 
-#include "log/bytes.h"
-#include "log/uuid.h"
+#include "log/base/bytes.h"
+#include "log/base/uuid.h"
 #include "session/producer/producer_record.h"
 
 namespace slipstream {

@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "log/kernel_random.h"
-#include "log/status.h"
-#include "session/backoff.h"
-#include "session/coordinator.h"
+#include "log/base/kernel_random.h"
+#include "log/base/status.h"
+#include "session/client/backoff.h"
+#include "session/client/coordinator.h"
 #include "session/wire/messages/add_partitions_to_txn.h"
 #include "session/wire/messages/end_txn.h"
 #include "session/wire/messages/init_producer_id.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "session/cluster_client.h"
+#include "session/client/cluster_client.h"
 #include "session/producer/producer_config.h"
 
 namespace slipstream {

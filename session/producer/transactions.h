@@ -6,7 +6,7 @@
 #include <mutex>
 #include <vector>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "session/producer/delivery.h"
 #include "session/producer/transaction_coordinator.h"
 

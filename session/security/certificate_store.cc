@@ -10,8 +10,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 #include "session/security/java_store.h"
 #include "session/security/old_algorithms.h"
 #include "session/security/tls_context.h"

@@ -11,7 +11,7 @@
 #include <iterator>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -8,8 +8,8 @@
 
 #include <utility>
 
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 #include "session/login/oauth_login.h"
 #include "session/security/scram.h"
 

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/security/scram.h"
 #include "session/wire/messages/sasl_authenticate.h"
 #include "session/wire/messages/sasl_handshake.h"

@@ -11,7 +11,7 @@
 
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/http/registry_login.h"
 #include "session/login/login_settings.h"
 #include "session/security/tls_context.h"

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/security/certificate_store.h"
 #include "session/security/system_cas.h"
 #include "session/security/tls_offer.h"

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/security/openssl_types.h"
 #include "session/security/tls_context.h"
 

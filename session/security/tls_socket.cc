@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

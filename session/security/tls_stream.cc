@@ -14,7 +14,7 @@
 #include <cstring>
 #include <memory>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/security/distinguished_name.h"
 
 namespace slipstream {

@@ -11,7 +11,7 @@
 #include <span>
 #include <string>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 #include "session/network.h"
 #include "session/security/tls_context.h"
 #include "session/security/tls_socket.h"

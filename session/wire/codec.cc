@@ -5,7 +5,7 @@
 #include <limits>
 #include <numeric>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/wire/codec_inl.h"
 
 namespace slipstream {

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/check.h"
+#include "log/base/bytes.h"
+#include "log/base/check.h"
 #include "session/wire/api_key.h"
 
 namespace slipstream {

@@ -5,8 +5,8 @@
 
 #include <type_traits>
 
-#include "log/check.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "session/wire/codec.h"
 #include "session/wire/decoder.h"
 #include "session/wire/encoder.h"

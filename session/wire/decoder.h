@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "session/wire/describe.h"
 
 namespace slipstream::wire_internal {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "session/wire/codec.h"
 #include "session/wire/describe.h"
 

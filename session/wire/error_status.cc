@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "log/trouble.h"
+#include "log/base/trouble.h"
 
 namespace slipstream {
 namespace {

@@ -7,7 +7,7 @@
 
 namespace slipstream {
 
-// Returns `status` with `error` attached, and with the trouble that it means, if any: see log/trouble.h.
+// Returns `status` with `error` attached, and with the trouble that it means, if any: see log/base/trouble.h.
 absl::Status WithKafkaError(absl::Status status, KafkaError error);
 KafkaError KafkaErrorOf(const absl::Status& status);  // kNone: none is attached
 

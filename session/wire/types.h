@@ -9,8 +9,8 @@
 #include <type_traits>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/uuid.h"
+#include "log/base/bytes.h"
+#include "log/base/uuid.h"
 
 namespace slipstream {
 

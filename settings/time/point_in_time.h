@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 
 namespace slipstream {
 

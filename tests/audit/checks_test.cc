@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "log/task_group.h"
+#include "log/base/task_group.h"
 
 namespace slipstream {
 namespace {

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/generated_run.h"
-#include "log/compression.h"
-#include "log/record.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
 #include "tests/broker/leader_fixture.h"
 
 namespace slipstream {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 #include "tests/broker/leader_fixture.h"
 
 namespace slipstream {

@@ -9,9 +9,9 @@
 #include "broker/partition/producer_ids.h"
 #include "broker/partition/producer_sequence.h"
 #include "broker/requests/produce_checks.h"
-#include "log/clock.h"
-#include "log/compression.h"
-#include "log/record_batch_writer.h"
+#include "log/base/clock.h"
+#include "log/record/compression.h"
+#include "log/record/record_batch_writer.h"
 #include "session/wire/messages/init_producer_id.h"
 #include "tests/broker/leader_fixture.h"
 

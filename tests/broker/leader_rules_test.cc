@@ -5,8 +5,8 @@
 #include <deque>
 
 #include "broker/requests/txn_markers_handler.h"
-#include "log/compression.h"
-#include "log/record_batch_writer.h"
+#include "log/record/compression.h"
+#include "log/record/record_batch_writer.h"
 #include "session/wire/messages/metadata.h"
 #include "tests/broker/leader_fixture.h"
 #include "tests/support/failing_queue.h"

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "session/connection.h"
+#include "session/client/connection.h"
 #include "session/wire/describe.h"
 #include "session/wire/error_message.h"
 #include "session/wire/messages/alter_configs.h"

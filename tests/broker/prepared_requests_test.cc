@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream {
 namespace {

@@ -12,8 +12,8 @@
 #include <set>
 #include <thread>
 
+#include "log/dir/many_logs.h"
 #include "log/io/io_ring.h"
-#include "log/many_logs.h"
 #include "tests/session/producer/served_leader.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_io.h"

@@ -5,7 +5,7 @@
 
 #include "broker/broker.h"
 #include "log/io/threaded_queue.h"
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 #include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/incremental_alter_configs.h"
 #include "session/wire/messages/offset_commit.h"

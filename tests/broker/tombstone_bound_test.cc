@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "log/trouble.h"
+#include "log/base/trouble.h"
 #include "tests/support/compacted_log.h"
 #include "tests/support/virtual_clock.h"
 

@@ -2,8 +2,8 @@
 
 #include <gmock/gmock.h>
 
-#include "controller/replica_assignment.h"
-#include "log/meta_properties.h"
+#include "controller/elections/replica_assignment.h"
+#include "log/dir/meta_properties.h"
 #include "tests/controller/controller_testing.h"
 #include "tests/support/temp_dir.h"
 

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "controller/eligible_replicas.h"
+#include "controller/elections/eligible_replicas.h"
 #include "tests/controller/controller_testing.h"
 
 namespace slipstream {

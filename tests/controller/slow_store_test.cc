@@ -3,7 +3,7 @@
 
 #include "broker/requests/exchange.h"
 #include "controller/controller_service.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "tests/support/memory_io.h"
 #include "tests/support/run.h"
 #include "tests/support/virtual_clock.h"

@@ -19,9 +19,9 @@ endforeach()
 
 # With a fuzzer the whole program takes long to build, so the parsers of other folders come without the rest of these folders.
 if(SLIPSTREAM_FUZZ)
-  set(parsers fetcher/follow/name_pattern fetcher/client/selection fetcher/topic_patterns kraft/acls/acl_table kraft/acls/address_range kraft/cluster_image
-    kraft/cluster_rules kraft/kafka_rules kraft/metadata_records broker/client_quotas broker/topic_settings_table mirror/sharing/share_messages
-    tool/http/http_message tool/http/http_server tool/http/request_guard settings/java_properties)
+  set(parsers fetcher/follow/name_pattern fetcher/client/selection fetcher/topic_patterns tools/kraft/acls/acl_table tools/kraft/acls/address_range tools/kraft/cluster_image
+    tools/kraft/cluster_rules tools/kraft/kafka_rules tools/kraft/metadata_records broker/client_quotas broker/topic_settings_table tools/mirror/sharing/share_messages
+    tools/cli/http/http_message tools/cli/http/http_server tools/cli/http/request_guard settings/java_properties)
   list(TRANSFORM parsers PREPEND ${PROJECT_SOURCE_DIR}/)
   list(TRANSFORM parsers APPEND .cc)
   slipstream_group_sources(grouped parser_fuzz ${parsers})

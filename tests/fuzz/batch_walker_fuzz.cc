@@ -3,11 +3,11 @@
 // that reads without error decodes to what its header says.
 #include <cstdint>
 
-#include "log/check.h"
-#include "log/compression.h"
-#include "log/control_record.h"
-#include "log/record.h"
-#include "log/record_batch.h"
+#include "log/base/check.h"
+#include "log/record/compression.h"
+#include "log/record/control_record.h"
+#include "log/record/record.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 namespace {

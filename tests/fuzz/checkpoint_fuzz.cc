@@ -2,11 +2,11 @@
 // without error comes back the same after it is written.
 #include <cstdint>
 
-#include "log/check.h"
-#include "log/checkpoint_file.h"
+#include "log/base/check.h"
+#include "log/dir/checkpoint_file.h"
+#include "log/dir/meta_properties.h"
+#include "log/dir/partition_metadata.h"
 #include "log/leader_epoch_cache.h"
-#include "log/meta_properties.h"
-#include "log/partition_metadata.h"
 #include "tests/support/memory_io.h"
 
 namespace slipstream {

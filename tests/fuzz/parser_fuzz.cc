@@ -13,15 +13,12 @@
 #include <map>
 
 #include "fetcher/topic_patterns.h"
-#include "kraft/cluster_image.h"
-#include "kraft/metadata_records.h"
-#include "log/check.h"
-#include "log/crc32c.h"
-#include "log/offset_index.h"
+#include "log/base/check.h"
 #include "log/producer_snapshot.h"
-#include "log/time_index.h"
-#include "log/transaction_index.h"
-#include "mirror/sharing/share_messages.h"
+#include "log/record/crc32c.h"
+#include "log/segment/offset_index.h"
+#include "log/segment/time_index.h"
+#include "log/segment/transaction_index.h"
 #include "session/security/sasl_client.h"
 #include "session/security/sasl_server.h"
 #include "session/security/scram.h"
@@ -29,7 +26,10 @@
 #include "session/wire/messages/sasl_handshake.h"
 #include "settings/java_properties.h"
 #include "tests/support/memory_io.h"
-#include "tool/http/request_guard.h"
+#include "tools/cli/http/request_guard.h"
+#include "tools/kraft/cluster_image.h"
+#include "tools/kraft/metadata_records.h"
+#include "tools/mirror/sharing/share_messages.h"
 
 namespace slipstream {
 namespace {

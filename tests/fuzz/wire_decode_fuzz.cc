@@ -3,7 +3,7 @@
 // version. The rest is the body.
 #include <cstdint>
 
-#include "tests/session/wire_testing.h"
+#include "tests/session/wire/wire_testing.h"
 
 namespace slipstream {
 namespace {

@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "log/dir/log_directory.h"
+#include "log/dir/meta_properties.h"
 #include "log/io/blocking_queue.h"
-#include "log/log_directory.h"
-#include "log/meta_properties.h"
 #include "tests/support/batches.h"
 #include "tests/support/run.h"
 #include "tests/support/simulated_disk.h"

@@ -4,8 +4,8 @@
 
 #include <fstream>
 
-#include "log/leftovers.h"
-#include "log/segment_name.h"
+#include "log/segment/leftovers.h"
+#include "log/segment/segment_name.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_queue.h"
 #include "tests/support/open_files.h"

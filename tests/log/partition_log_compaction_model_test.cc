@@ -7,9 +7,9 @@
 
 #include <random>
 
-#include "log/batch_header_reader.h"
 #include "log/producer_snapshot.h"
-#include "log/segment.h"
+#include "log/segment/batch_header_reader.h"
+#include "log/segment/segment.h"
 #include "tests/support/compacted_log.h"
 #include "tests/support/maintenance.h"
 #include "tests/support/simulated_disk.h"

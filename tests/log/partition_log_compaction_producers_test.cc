@@ -1,7 +1,7 @@
 // Compaction and the state of producers: what is left of them in the log and in snapshots.
 #include <gmock/gmock.h>
 
-#include "log/segment.h"
+#include "log/segment/segment.h"
 #include "tests/log/compaction_fixture.h"
 
 namespace slipstream {

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "log/segment.h"
+#include "log/segment/segment.h"
 #include "tests/log/compaction_fixture.h"
 #include "tests/support/compacted_log.h"
 #include "tests/support/failing_io.h"

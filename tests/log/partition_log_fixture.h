@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "log/partition_log.h"
-#include "log/record_batch.h"
-#include "log/segment_name.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment_name.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_queue.h"
 #include "tests/support/run.h"

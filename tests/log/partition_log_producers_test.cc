@@ -3,11 +3,11 @@
 
 #include <fstream>
 
+#include "log/base/status.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
-#include "log/segment_name.h"
-#include "log/status.h"
-#include "log/transaction_index.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/transaction_index.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_io.h"
 #include "tests/support/failing_queue.h"

@@ -2,7 +2,7 @@
 // scenario RebuildBehindRemoteStorage of tests/log/crash.
 #include <gmock/gmock.h>
 
-#include "log/log_directory.h"
+#include "log/dir/log_directory.h"
 #include "log/producer_snapshot.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_queue.h"

@@ -5,8 +5,8 @@
 
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
-#include "log/segment_name.h"
-#include "log/time_index.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/time_index.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_io.h"
 #include "tests/support/failing_queue.h"

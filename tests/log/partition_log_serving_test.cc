@@ -5,7 +5,7 @@
 
 #include "log/io/disk_call.h"
 #include "log/io/threaded_queue.h"
-#include "log/transaction_index.h"
+#include "log/segment/transaction_index.h"
 #include "tests/log/partition_log_fixture.h"
 
 namespace slipstream {

@@ -2,8 +2,8 @@
 
 #include <gmock/gmock.h>
 
-#include "log/record_batch.h"
-#include "log/segment_name.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment_name.h"
 #include "tests/log/partition_log_fixture.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_io.h"

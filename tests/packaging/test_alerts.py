@@ -34,10 +34,10 @@ def names_of(enum, path):
     return names
 
 
-TROUBLES = [*names_of("TroubleKind", "log/trouble.cc"), NEW]
-STATES = sorted({*names_of("MirrorState", "mirror/mirrored_partition.h"), *names_of("PartitionState", "fetcher/partition_snapshot.h"),
+TROUBLES = [*names_of("TroubleKind", "log/base/trouble.cc"), NEW]
+STATES = sorted({*names_of("MirrorState", "tools/mirror/mirrored_partition.h"), *names_of("PartitionState", "fetcher/partition_snapshot.h"),
                  "leading", "promoting", "promoted", NEW})
-GROUP_STATES = [*names_of("GroupState", "mirror/groups/mirrored_group.h"), NEW]
+GROUP_STATES = [*names_of("GroupState", "tools/mirror/groups/mirrored_group.h"), NEW]
 
 
 def cases():

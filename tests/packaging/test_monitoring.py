@@ -7,7 +7,7 @@ import urllib.request
 import promql_parser
 import yaml
 
-from tests.kafka.harness import KafkaTestCase, write_config
+from tests.system.kafka.harness import KafkaTestCase, write_config
 from tests.packaging.good_states import GOOD_GROUP_STATES, GOOD_STATES
 from tests.packaging.paths import PACKAGING, TESTS
 from tests.support.program_runs import EXIT_DONE, wait_until

@@ -1,4 +1,4 @@
-"""What systemd hears from a service of Type=notify. `join` needs a controller of Kafka: tests/kafka/test_join.py."""
+"""What systemd hears from a service of Type=notify. `join` needs a controller of Kafka: tests/system/kafka/test_join.py."""
 
 import socket
 

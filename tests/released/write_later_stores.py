@@ -14,8 +14,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from tests.kafka.harness import write_config
-from tests.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.released import write_log_dirs
 from tests.released.embedded_broker import run_embedded_broker
 from tests.released.program import CENTURY_MS

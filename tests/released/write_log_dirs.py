@@ -4,7 +4,7 @@
     python3 -m tests.released.write_log_dirs PROGRAM ARCHIVE.tar.xz        needs real Kafka (scripts/kafka install) and unshare
 
 An archive never changes. For a new release write one with a new name, and add a subclass for it to each test class in
-test_stored_*.py and tests/kafka/test_released_log_dirs.py.
+test_stored_*.py and tests/system/kafka/test_released_log_dirs.py.
 
     log_dirs.tar.xz      the first release: lead and follow (not written by this script)
     log_dirs_2.tar.xz    79ebcfd0: groups and settings as text, a cluster, a link (written by this script as it was then)
@@ -20,8 +20,8 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from tests.kafka.harness import write_config
-from tests.kafka.kafka_cluster import Driver, KafkaCluster
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 from tests.released.program import CENTURY_MS, DELETED_KEYS, KEPT_KEYS, KEYS_FLAGS, change_byte, object_with
 from tests.support.api_keys import PRODUCE
 from tests.support.client import BROKER, Client

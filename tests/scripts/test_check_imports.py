@@ -18,17 +18,17 @@ def check(folder, source):
 
 class CheckImportsTest(unittest.TestCase):
     def test_imports_from_the_root_pass(self):
-        run = check("tests/mirror", "import os.path\nfrom tests.mirror.neighbour import a\nfrom tests.support import client")
+        run = check("tests/tools/mirror", "import os.path\nfrom tests.tools.mirror.neighbour import a\nfrom tests.support import client")
         self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
 
     def test_each_broken_rule_is_named_with_its_line(self):
         for folder, source, words in (
                 ("bench/compare", "sys.path[:0] = ['tests']", "uses sys.path"),
-                ("tests/mirror", "from neighbour import a", "imports a neighbour"),
-                ("tests/mirror", "from . import neighbour", "imports a neighbour"),
-                ("tests/mirror", "from tests.mirror.test_runs import a", "imports from a test module"),
-                ("tests/mirror", "from tests.kafka import long_jobs", "imports from a test module"),
-                ("tests/support", "import tests.kafka.harness", "tests/support must not")):
+                ("tests/tools/mirror", "from neighbour import a", "imports a neighbour"),
+                ("tests/tools/mirror", "from . import neighbour", "imports a neighbour"),
+                ("tests/tools/mirror", "from tests.tools.mirror.test_runs import a", "imports from a test module"),
+                ("tests/tools/mirror", "from tests.system.kafka import long_jobs", "imports from a test module"),
+                ("tests/support", "import tests.system.kafka.harness", "tests/support must not")):
             with self.subTest(source):
                 run = check(folder, source)
                 self.assertEqual(run.returncode, 1)

@@ -139,7 +139,7 @@ class ManualTest(unittest.TestCase):
         self.assertEqual([part for message in messages for part in message.split("...") if part.strip() not in sources], [])
 
     def test_troubleshooting_lists_the_name_of_every_trouble(self):
-        names = re.findall(r': return "([a-z-]+)"', (ROOT / "log" / "trouble.cc").read_text())
+        names = re.findall(r': return "([a-z-]+)"', (ROOT / "log/base/trouble.cc").read_text())
         self.assertIn("gap", names)
         self.assertIn(sorted(names), [sorted(table) for table in quoted_messages()])
 

@@ -1,4 +1,4 @@
-"""No code decides by the words of our own messages: log/trouble.h and session/wire/error_status.h say what an error is."""
+"""No code decides by the words of our own messages: log/base/trouble.h and session/wire/error_status.h say what an error is."""
 
 import re
 import unittest

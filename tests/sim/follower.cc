@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "fetcher/lane/lane_group.h"
-#include "log/log_directory.h"
+#include "log/dir/log_directory.h"
 #include "tests/sim/lane_watch.h"
 #include "tests/sim/replica_history.h"
 #include "tests/sim/sim_leader.h"

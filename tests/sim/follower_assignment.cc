@@ -4,7 +4,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/follower.h"
 
 namespace slipstream::sim {

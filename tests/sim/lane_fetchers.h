@@ -7,7 +7,7 @@
 
 #include "broker/replicas/partition_fetchers.h"
 #include "fetcher/lane/lane_group.h"
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream::sim {

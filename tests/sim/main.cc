@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdio>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/cluster/simulation.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/simulation.h"

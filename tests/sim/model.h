@@ -11,8 +11,8 @@
 #include <set>
 #include <vector>
 
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/fetch_session_cache.h"
 #include "tests/sim/model_log.h"
 #include "tests/sim/options.h"

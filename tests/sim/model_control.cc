@@ -2,7 +2,7 @@
 // own time, so that an old leader goes on leading for a while.
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/model.h"
 
 namespace slipstream::sim {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream::sim {
 

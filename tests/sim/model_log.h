@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
+#include "log/base/offset.h"
 #include "log/leader_epoch_cache.h"
-#include "log/offset.h"
 
 namespace slipstream::sim {
 

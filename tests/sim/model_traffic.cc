@@ -1,7 +1,7 @@
 // Model: what producers write, what brokers copy from each other, and what retention takes away.
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/model.h"
 #include "tests/support/batches.h"
 

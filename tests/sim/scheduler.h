@@ -10,7 +10,7 @@
 #include <set>
 #include <tuple>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "tests/sim/random.h"
 #include "tests/support/virtual_clock.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "session/server.h"
+#include "session/server/server.h"
 
 namespace slipstream::sim {
 

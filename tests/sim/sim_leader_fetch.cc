@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "log/io/direct_appender.h"
 #include "tests/sim/sim_leader.h"
 

@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
-#include "log/bytes.h"
-#include "log/crc32c.h"
-#include "log/record_batch.h"
+#include "log/base/bytes.h"
+#include "log/record/crc32c.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream {
 

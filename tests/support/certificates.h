@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test_data.h"
 

@@ -13,12 +13,12 @@
 #include <vector>
 
 #include "log/compaction/compaction.h"
-#include "log/compression.h"
 #include "log/partition_log.h"
-#include "log/record.h"
-#include "log/record_batch_writer.h"
-#include "log/segment_name.h"
-#include "log/transaction_index.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
+#include "log/record/record_batch_writer.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/transaction_index.h"
 #include "tests/support/failing_queue.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"

@@ -1,6 +1,6 @@
 """Requests that cost a client little to send and could cost a broker much to answer.
 
-Each row of COSTLY is one such request. tests/limits sends them to `lead`, tests/kafka/test_join_limits.py to `join`. To add one,
+Each row of COSTLY is one such request. tests/system/limits sends them to `lead`, tests/system/kafka/test_join_limits.py to `join`. To add one,
 add a row: nothing else needs to change.
 """
 

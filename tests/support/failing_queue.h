@@ -9,7 +9,7 @@
 #include <limits>
 #include <utility>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "log/io/file_io.h"
 
 namespace slipstream {

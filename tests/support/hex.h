@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 
 namespace slipstream {
 

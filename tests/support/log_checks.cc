@@ -8,10 +8,10 @@
 #include <optional>
 #include <set>
 
-#include "log/record_batch.h"
-#include "log/segment_name.h"
-#include "log/status.h"
-#include "log/transaction_index.h"
+#include "log/base/status.h"
+#include "log/record/record_batch.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 namespace {

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "log/io/file_io.h"
 #include "log/partition_log.h"
 

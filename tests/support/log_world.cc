@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 #include "log/compaction/compaction.h"
 #include "log/io/blocking_queue.h"
 #include "log/producer_snapshot.h"
-#include "log/record_batch.h"
-#include "log/status.h"
+#include "log/record/record_batch.h"
 #include "tests/support/batches.h"
 #include "tests/support/log_checks.h"
 #include "tests/support/maintenance.h"

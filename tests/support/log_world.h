@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "log/log_directory.h"
+#include "log/dir/log_directory.h"
 #include "tests/support/simulated_disk.h"
 
 namespace slipstream {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "log/uuid.h"
+#include "log/base/uuid.h"
 #include "session/wire/messages/metadata.h"
 
 namespace slipstream {

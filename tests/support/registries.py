@@ -1,4 +1,4 @@
-"""Schema registries for tests, and a Python that has Confluent's Avro and Protobuf clients. tests/schemas/install fetches them."""
+"""Schema registries for tests, and a Python that has Confluent's Avro and Protobuf clients. tests/tools/mirror/schemas/install fetches them."""
 
 import functools
 import http.client
@@ -16,7 +16,7 @@ from tests.support.program_runs import ROOT, wait_until
 
 @functools.cache
 def installed():
-    return pathlib.Path(subprocess.check_output([ROOT / "tests" / "schemas" / "install"], text=True).strip())
+    return pathlib.Path(subprocess.check_output([ROOT / "tests/tools/mirror/schemas/install"], text=True).strip())
 
 
 def clients_python():
@@ -90,7 +90,7 @@ class Srfake(Registry):
             self.set_mode(mode)
 
     def set_faults(self, **faults):
-        """Replaces all faults. tests/schemas/srfake/main.go lists them."""
+        """Replaces all faults. tests/tools/mirror/schemas/srfake/main.go lists them."""
         self.call("PUT", "/test/faults", faults)
 
     def count(self, what):

@@ -10,8 +10,8 @@
 #include <source_location>
 #include <utility>
 
-#include "log/asio.h"
-#include "log/check.h"
+#include "log/base/asio.h"
+#include "log/base/check.h"
 #include "tests/support/patience.h"
 
 namespace slipstream {

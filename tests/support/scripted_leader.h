@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "session/leader_endpoint.h"
 
 namespace slipstream {

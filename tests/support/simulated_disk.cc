@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/status.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 

@@ -20,7 +20,7 @@ CLEAR_SHARE = 0.75  # more than a wait that only comes first by chance
 def slow_disk(log_dir, topic):
     """Returns the prefix for a command whose writes to the topic's partition 0 take 5 seconds each."""
     calls = "pwrite64,pwritev,pwritev2"
-    return (sys.executable, ROOT / "tests" / "disk" / "without_io_uring.py", "/usr/bin/env",
+    return (sys.executable, ROOT / "tests/system/disk/without_io_uring.py", "/usr/bin/env",
             "strace", "--daemonize", "--follow-forks", "--seccomp-bpf",
             "--output=/dev/null", f"--trace-path={log_dir}/{topic}-0/{0:020}.log", f"--trace={calls}", f"--inject={calls}:delay_enter=5s")
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <system_error>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <utility>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 
 namespace slipstream {
 

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <cstdint>
 
-#include "log/offset.h"
-#include "log/topic_partition.h"
+#include "log/base/offset.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 

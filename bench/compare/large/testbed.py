@@ -17,7 +17,7 @@ from bench.compare.large.cluster import PATIENCE_SECONDS, Cluster, Partition
 from bench.compare.large.job import Cost, Job
 from bench.compare.large.records import Stored, store
 from bench.compare.warm_mirror_maker import LASTING_COMPILERS
-from tests.kafka.harness import write_config
+from tests.system.kafka.harness import write_config
 from tests.support.delay_line import DelayLine
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program, wait_until

@@ -10,7 +10,7 @@ from bench.compare.replication.loads import PATIENCE_SECONDS
 from bench.compare.replication.measuring import DELAYS, CpuMeter, percentiles
 from bench.compare.replication.results import Figures
 from bench.compare.replication.trial import Case, Trial
-from tests.kafka.kafka_cluster import java_command, kafka_script
+from tests.system.kafka.kafka_cluster import java_command, kafka_script
 
 RATE = 2000
 SHAPE = f"100 partitions, {RATE:,} records/s"

@@ -12,7 +12,7 @@ from bench.compare.copies import running
 from bench.compare.replication.cluster import Cluster, LeftOut, Node, Placement
 from bench.compare.replication.loads import Topic
 from bench.compare.replication.starters import OWN_SESSION
-from tests.kafka.go_cluster import BROKERS, GoCluster
+from tests.system.kafka.go_cluster import BROKERS, GoCluster
 from tests.support.kafka_wire import array, int16, int32
 from tests.support.program_runs import Slipstream, program
 

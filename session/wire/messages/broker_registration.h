@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "log/offset.h"
-#include "log/uuid.h"
+#include "log/base/offset.h"
+#include "log/base/uuid.h"
 #include "session/wire/api_key.h"
 #include "session/wire/describe.h"
 #include "session/wire/kafka_error.h"

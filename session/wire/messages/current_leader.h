@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "session/wire/describe.h"
 
 namespace slipstream {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "session/wire/api_key.h"
 #include "session/wire/describe.h"
 #include "session/wire/kafka_error.h"

@@ -10,8 +10,8 @@
 #include <optional>
 
 #include "broker/groups/group_coordinator.h"
+#include "log/dir/meta_properties.h"
 #include "log/io/blocking_queue.h"
-#include "log/meta_properties.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/virtual_clock.h"

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "controller/controller_service.h"
-#include "log/meta_properties.h"
+#include "log/dir/meta_properties.h"
 #include "tests/support/temp_dir.h"
 
 namespace slipstream {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/requests/exchange.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "session/wire/messages/broker_heartbeat.h"
 #include "session/wire/messages/broker_registration.h"
 #include "tests/support/run.h"

@@ -5,7 +5,7 @@
 #include <zlib.h>
 
 #include "fetcher/client/fetched_batches.h"
-#include "log/compression.h"
+#include "log/record/compression.h"
 #include "tests/support/batches.h"
 
 namespace slipstream {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "broker/cluster.h"
-#include "log/record_batch.h"
-#include "log/task_group.h"
-#include "session/cluster_client.h"
+#include "log/base/task_group.h"
+#include "log/record/record_batch.h"
+#include "session/client/cluster_client.h"
 #include "tests/fetcher/follower_fixture.h"
 
 namespace slipstream {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "fetcher/client/consumer.h"
-#include "log/async_event.h"
-#include "log/record_batch.h"
+#include "log/base/async_event.h"
+#include "log/record/record_batch.h"
 #include "tests/support/batches.h"
 #include "tests/support/virtual_clock.h"
 

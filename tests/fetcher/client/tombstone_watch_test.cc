@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "session/cluster_client.h"
+#include "session/client/cluster_client.h"
 #include "tests/fetcher/follower_fixture.h"
 
 namespace slipstream {

@@ -2,7 +2,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 #include "tests/fetcher/lane/lane_fixture.h"
 
 namespace slipstream {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "log/compression.h"
-#include "log/record.h"
-#include "log/record_batch_writer.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
+#include "log/record/record_batch_writer.h"
 #include "tests/support/batches.h"
 #include "tests/support/hex.h"
 

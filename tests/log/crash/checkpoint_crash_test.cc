@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
-#include "log/checkpoint_file.h"
+#include "log/base/status.h"
+#include "log/dir/checkpoint_file.h"
 #include "log/leader_epoch_cache.h"
 #include "log/state/heap_backend.h"
-#include "log/status.h"
 #include "tests/support/simulated_disk.h"
 
 namespace slipstream {

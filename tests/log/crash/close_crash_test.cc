@@ -5,8 +5,8 @@
 #include <absl/strings/str_cat.h>
 #include <gmock/gmock.h>
 
+#include "log/dir/log_directory.h"
 #include "log/io/blocking_queue.h"
-#include "log/log_directory.h"
 #include "tests/support/batches.h"
 #include "tests/support/log_checks.h"
 #include "tests/support/run.h"

@@ -3,7 +3,7 @@
 // Method: it dies, or is refused, after every call.
 #include <gtest/gtest.h>
 
-#include "log/many_logs.h"
+#include "log/dir/many_logs.h"
 #include "tests/support/simulated_disk.h"
 
 namespace slipstream {

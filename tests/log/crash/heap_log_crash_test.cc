@@ -8,9 +8,9 @@
 #include <map>
 #include <string>
 
+#include "log/base/status.h"
 #include "log/io/blocking_queue.h"
 #include "log/state/heap_backend.h"
-#include "log/status.h"
 #include "tests/support/run.h"
 #include "tests/support/simulated_disk.h"
 

@@ -5,11 +5,11 @@
 
 #include <string>
 
-#include "log/checkpoint_file.h"
+#include "log/dir/checkpoint_file.h"
+#include "log/dir/log_directory.h"
 #include "log/io/blocking_queue.h"
-#include "log/log_directory.h"
-#include "log/segment_name.h"
-#include "log/transaction_index.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/transaction_index.h"
 #include "tests/support/batches.h"
 #include "tests/support/log_checks.h"
 #include "tests/support/run.h"

@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
-#include "log/leftovers.h"
-#include "log/segment_name.h"
+#include "log/segment/leftovers.h"
+#include "log/segment/segment_name.h"
 #include "tests/support/batches.h"
 #include "tests/support/simulated_disk.h"
 

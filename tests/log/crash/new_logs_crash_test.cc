@@ -1,12 +1,12 @@
 // Goal: the directories of many new partitions and their topic ids are durable before anything is written there, though
 // few syncs are spent on them, wherever their making is cut short.
 // Method: it dies, or is refused, after every call; the next start, or a power cut right after, is held to that.
-#include "log/new_logs.h"
+#include "log/dir/new_logs.h"
 
 #include <gmock/gmock.h>
 
-#include "log/log_directory.h"
-#include "log/partition_metadata.h"
+#include "log/dir/log_directory.h"
+#include "log/dir/partition_metadata.h"
 #include "tests/support/simulated_disk.h"
 
 namespace slipstream {

@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "log/checkpoint_file.h"
+#include "log/dir/checkpoint_file.h"
 #include "log/state/typed_state.h"
 #include "tests/log/state/hand_clock.h"
 #include "tests/log/state/stopping_io.h"

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "log/state/caching_backend.h"
 #include "log/state/heap_backend.h"
 #include "log/state/metered_backend.h"
-#include "log/state/rocksdb_backend.h"
+#include "log/state/rocksdb/rocksdb_backend.h"
 #include "log/state/typed_state.h"
 #include "tests/log/state/hand_clock.h"
 #include "tests/support/temp_dir.h"

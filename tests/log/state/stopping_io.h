@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "log/base/status.h"
 #include "log/io/file_io.h"
-#include "log/status.h"
 
 namespace slipstream {
 

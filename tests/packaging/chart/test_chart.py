@@ -7,8 +7,8 @@ import shutil
 import textwrap
 import urllib.request
 
-from tests.backup import s3_server
-from tests.kafka.harness import KafkaTestCase
+from tests.tools.backup import s3_server
+from tests.system.kafka.harness import KafkaTestCase
 from tests.packaging.chart.control_plane import ControlPlane
 from tests.packaging.chart.pod_root import make_root, write_volumes
 from tests.support.ports import free_port_range

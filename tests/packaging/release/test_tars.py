@@ -4,9 +4,9 @@ import pathlib
 import re
 import tempfile
 
-from tests.backup.faulty_proxy import FaultyProxy
-from tests.backup.s3_server import S3Server
-from tests.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
+from tests.tools.backup.faulty_proxy import FaultyProxy
+from tests.tools.backup.s3_server import S3Server
+from tests.system.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
 from tests.packaging.release.bare_root import BUILD, PROCESSORS, TESTS, BareRoot, output_of, put
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 
 namespace slipstream {
 namespace {

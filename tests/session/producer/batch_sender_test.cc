@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 #include "tests/session/producer/served_leader.h"
 
 namespace slipstream {

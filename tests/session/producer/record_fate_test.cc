@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "log/status.h"
+#include "log/base/status.h"
 
 namespace slipstream {
 namespace {

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "log/async_event.h"
-#include "log/compression.h"
-#include "log/record.h"
-#include "session/server.h"
+#include "log/base/async_event.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
+#include "session/server/server.h"
 #include "tests/broker/leader_fixture.h"
 
 namespace slipstream {

@@ -7,10 +7,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "session/cluster_client.h"
-#include "session/connection.h"
+#include "session/client/cluster_client.h"
+#include "session/client/connection.h"
 #include "session/security/sasl_client.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "session/wire/messages/api_versions.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/sasl_authenticate.h"

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "controller/controller_context.h"
-#include "log/offset.h"
+#include "log/base/offset.h"
 #include "log/partition_log.h"
 #include "tests/sim/cluster/options.h"
 #include "tests/sim/trace.h"

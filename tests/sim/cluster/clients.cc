@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/messages/delete_records.h"
 #include "session/wire/messages/write_txn_markers.h"
 #include "tests/support/batches.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 #include "tests/sim/cluster/checks.h"
 #include "tests/sim/cluster/content_checks.h"
 #include "tests/sim/cluster/process.h"

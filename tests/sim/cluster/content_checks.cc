@@ -4,10 +4,10 @@
 #include <limits>
 #include <utility>
 
-#include "log/control_record.h"
-#include "log/record.h"
-#include "log/status.h"
-#include "log/transaction_index.h"
+#include "log/base/status.h"
+#include "log/record/control_record.h"
+#include "log/record/record.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream::cluster {
 namespace {

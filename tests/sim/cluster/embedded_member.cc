@@ -7,7 +7,7 @@
 
 #include "broker/requests/delete_records_handler.h"
 #include "embed/replicas/conversions.h"
-#include "log/status.h"
+#include "log/base/status.h"
 #include "tests/sim/cluster/process.h"
 
 namespace slipstream::cluster {

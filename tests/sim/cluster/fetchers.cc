@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "log/base/status.h"
 #include "log/io/direct_appender.h"
-#include "log/status.h"
 #include "session/wire/messages/offset_for_leader_epoch.h"
 #include "tests/sim/cluster/process.h"
 

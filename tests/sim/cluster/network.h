@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "log/async_event.h"
+#include "log/base/async_event.h"
 #include "session/network.h"
 #include "session/wire/codec.h"
 #include "tests/sim/cluster/options.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/cluster/process.h"
 
 namespace slipstream::cluster {

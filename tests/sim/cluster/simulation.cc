@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/cluster/checks.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/faults.h"

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "session/connection.h"
+#include "session/client/connection.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/offset_commit.h"
 #include "tests/sim/link/model_controller.h"

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/record_batch_writer.h"
+#include "log/record/record_batch_writer.h"
 #include "session/wire/encoder.h"
 
 namespace slipstream::link_sim {

@@ -11,8 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "kraft/metadata_records.h"
-#include "log/topic_partition.h"
+#include "log/base/topic_partition.h"
 #include "session/wire/messages/allocate_producer_ids.h"
 #include "session/wire/messages/alter_partition.h"
 #include "session/wire/messages/alter_partition_reassignments.h"
@@ -24,6 +23,7 @@
 #include "session/wire/messages/incremental_alter_configs.h"
 #include "session/wire/messages/list_partition_reassignments.h"
 #include "session/wire/messages/unregister_broker.h"
+#include "tools/kraft/metadata_records.h"
 
 namespace slipstream::link_sim {
 

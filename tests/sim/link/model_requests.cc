@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/messages/api_versions.h"
 #include "session/wire/messages/describe_acls.h"

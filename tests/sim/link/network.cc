@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "tests/sim/serve_frame.h"
 
 namespace slipstream::link_sim {

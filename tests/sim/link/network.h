@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "log/task_group.h"
+#include "log/base/task_group.h"
 #include "session/network.h"
-#include "session/server.h"
+#include "session/server/server.h"
 #include "tests/sim/random.h"
 
 namespace slipstream::link_sim {

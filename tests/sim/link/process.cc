@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "log/status.h"
+#include "log/base/status.h"
 #include "session/remote_leader_endpoint.h"
 
 namespace slipstream::link_sim {

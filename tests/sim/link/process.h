@@ -7,14 +7,14 @@
 #include <string>
 
 #include "broker/broker.h"
-#include "link/link.h"
-#include "link/link_cluster.h"
-#include "link/promote/cut_over.h"
 #include "log/io/blocking_queue.h"
 #include "tests/sim/lane_fetchers.h"
 #include "tests/sim/link/model_cluster.h"
 #include "tests/sim/link/options.h"
 #include "tests/support/simulated_disk.h"
+#include "tools/link/link.h"
+#include "tools/link/link_cluster.h"
+#include "tools/link/promote/cut_over.h"
 
 namespace slipstream::link_sim {
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 
 namespace slipstream::link_sim {
 

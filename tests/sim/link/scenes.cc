@@ -9,12 +9,12 @@
 #include <optional>
 #include <utility>
 
-#include "kraft/cluster_image.h"
-#include "kraft/metadata_log.h"
-#include "log/clock.h"
-#include "log/status.h"
+#include "log/base/clock.h"
+#include "log/base/status.h"
 #include "tests/sim/link/model_cluster.h"
 #include "tests/sim/mirror/virtual_time.h"
+#include "tools/kraft/cluster_image.h"
+#include "tools/kraft/metadata_log.h"
 
 namespace slipstream::link_sim {
 namespace {

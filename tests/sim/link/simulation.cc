@@ -9,7 +9,7 @@
 #include <functional>
 #include <utility>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 #include "tests/sim/link/faults.h"
 #include "tests/sim/mirror/virtual_time.h"
 

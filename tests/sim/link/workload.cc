@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/clock.h"
-#include "log/record_batch_writer.h"
+#include "log/base/clock.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream::link_sim {
 namespace {

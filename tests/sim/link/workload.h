@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "log/control_record.h"
+#include "log/record/control_record.h"
 #include "tests/sim/link/model_cluster.h"
 #include "tests/sim/link/options.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream::mirror_sim {
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "mirror/notes/mirror_checkpoint.h"
 #include "tests/sim/mirror/model_log.h"
 #include "tests/sim/trace.h"
+#include "tools/mirror/notes/mirror_checkpoint.h"
 
 namespace slipstream::mirror_sim {
 

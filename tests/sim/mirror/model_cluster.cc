@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/messages/heartbeat.h"
 #include "session/wire/messages/join_group.h"

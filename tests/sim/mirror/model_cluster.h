@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "log/topic_partition.h"
-#include "log/uuid.h"
+#include "log/base/topic_partition.h"
+#include "log/base/uuid.h"
 #include "session/endpoint.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/api_versions.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "tests/sim/mirror/model_cluster.h"
 
 namespace slipstream::mirror_sim {

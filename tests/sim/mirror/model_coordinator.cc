@@ -1,6 +1,6 @@
 #include "tests/sim/mirror/model_coordinator.h"
 
-#include "log/check.h"
+#include "log/base/check.h"
 #include "log/io/file_io.h"
 #include "session/wire/codec.h"
 

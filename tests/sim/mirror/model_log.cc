@@ -5,10 +5,10 @@
 #include <set>
 #include <utility>
 
-#include "log/check.h"
-#include "log/compression.h"
-#include "log/record.h"
-#include "log/record_batch_writer.h"
+#include "log/base/check.h"
+#include "log/record/compression.h"
+#include "log/record/record.h"
+#include "log/record/record_batch_writer.h"
 
 namespace slipstream::mirror_sim {
 namespace {

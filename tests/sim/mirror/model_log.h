@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "log/control_record.h"
-#include "log/record_batch.h"
+#include "log/record/control_record.h"
+#include "log/record/record_batch.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/fetch.h"
 #include "tests/sim/random.h"

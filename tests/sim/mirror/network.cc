@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "log/bytes.h"
+#include "log/base/bytes.h"
 #include "tests/sim/mirror/model_coordinator.h"
 
 namespace slipstream::mirror_sim {

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
-#include "log/async_event.h"
-#include "log/task_group.h"
+#include "log/base/async_event.h"
+#include "log/base/task_group.h"
 #include "session/network.h"
 #include "tests/sim/mirror/model_cluster.h"
 #include "tests/sim/mirror/options.h"

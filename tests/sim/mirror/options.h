@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "log/record_batch.h"
+#include "log/record/record_batch.h"
 #include "tests/sim/random.h"
 
 namespace slipstream::mirror_sim {

@@ -6,12 +6,12 @@
 #include <map>
 #include <utility>
 
-#include "mirror/notes/note_groups.h"
 #include "tests/sim/mirror/model_coordinator.h"
 #include "tests/sim/mirror/owner_check.h"
 #include "tests/sim/mirror/simulation.h"
 #include "tests/sim/mirror/topic_changes.h"
 #include "tests/sim/mirror/world.h"
+#include "tools/mirror/notes/note_groups.h"
 
 namespace slipstream::mirror_sim {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "log/clock.h"
+#include "log/base/clock.h"
 
 namespace slipstream::mirror_sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "log/task_group.h"
+#include "log/base/task_group.h"
 #include "tests/sim/mirror/copy_check.h"
 #include "tests/sim/mirror/model_cluster.h"
 #include "tests/sim/mirror/options.h"

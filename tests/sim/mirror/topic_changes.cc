@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "log/deletion_settings.h"
-#include "mirror/topics/topic_origins.h"
+#include "tools/mirror/topics/topic_origins.h"
 
 namespace slipstream::mirror_sim {
 namespace {

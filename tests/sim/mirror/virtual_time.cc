@@ -13,7 +13,7 @@
 #include <random>
 #include <span>
 
-#include "log/check.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {

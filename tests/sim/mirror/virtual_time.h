@@ -7,7 +7,7 @@
 #include <map>
 #include <vector>
 
-#include "log/asio.h"
+#include "log/base/asio.h"
 
 namespace slipstream {
 

@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/check.h"
-#include "log/clock.h"
+#include "log/base/check.h"
+#include "log/base/clock.h"
 
 namespace slipstream::mirror_sim {
 namespace {

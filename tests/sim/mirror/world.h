@@ -13,13 +13,13 @@
 #include <string>
 #include <vector>
 
-#include "mirror/mirror.h"
 #include "tests/sim/mirror/copy_check.h"
 #include "tests/sim/mirror/model_cluster.h"
 #include "tests/sim/mirror/network.h"
 #include "tests/sim/mirror/simulation.h"
 #include "tests/sim/mirror/source_clients.h"
 #include "tests/sim/mirror/virtual_time.h"
+#include "tools/mirror/mirror.h"
 
 namespace slipstream::mirror_sim {
 

@@ -1,0 +1,2 @@
+# The public libraries contain it, so it uses no fmt.
+slipstream_folder(audit slipstream_fetcher)

@@ -1,0 +1,81 @@
+#include "controller/elections/elections.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "controller/elections/eligible_replicas.h"
+
+namespace slipstream {
+namespace {
+
+// Returns a leader for a partition whose ISR has no member online; -1: it has to wait.
+BrokerId ChooseOutsideIsr(Election election, const TopicPartition& partition, const std::vector<BrokerId>& replicas,
+                          const Leadership& before, const ControllerContext& context) {
+  const auto is_online = [&](BrokerId broker) { return context.IsOnline({partition, broker}); };
+  const auto is_eligible = [&](BrokerId broker) { return is_online(broker) && Contains(before.eligible, broker); };
+  const auto first = [&](const auto& fits) {
+    const auto found = std::ranges::find_if(replicas, fits);
+    return found == replicas.end() ? BrokerId{-1} : *found;
+  };
+  if (election == Election::kUnclean) {
+    const BrokerId best =
+        std::ranges::any_of(replicas, is_eligible) ? first(is_eligible) : MostComplete(partition, before, context);
+    return best >= BrokerId{0} ? best : first(is_online);
+  }
+  // A member of the ISR may also have records that were confirmed with acks=1.
+  if (std::ranges::any_of(before.isr, [&](BrokerId broker) { return context.awaited.contains(broker); }))
+    return BrokerId{-1};
+  if (HasCompleteReplica(before)) return first(is_eligible);
+  if (replicas.size() == 1) return first(is_online);
+  return ReplicasToWaitFor(partition, before, context).empty() ? MostComplete(partition, before, context)
+                                                               : BrokerId{-1};
+}
+
+}  // namespace
+
+std::optional<Leadership> Elect(Election election, const TopicPartition& partition,
+                                const std::vector<BrokerId>& replicas, const Leadership& before,
+                                const ControllerContext& context) {
+  const auto is_online = [&](BrokerId broker) { return context.IsOnline({partition, broker}); };
+  const auto can_lead = [&](BrokerId broker) {
+    const bool stays = election != Election::kControlledShutdown || !context.shutting_down.contains(broker);
+    return is_online(broker) && std::ranges::find(before.isr, broker) != before.isr.end() && stays;
+  };
+  const auto candidates_end = election == Election::kPreferred ? replicas.begin() + !replicas.empty() : replicas.end();
+  const auto leader = std::find_if(replicas.begin(), candidates_end, can_lead);
+  const bool has_lost_leader = election == Election::kOffline || election == Election::kUnclean;
+  Leadership after = before;
+  std::vector<BrokerId> isr = before.isr;
+  if (leader != candidates_end) {
+    after.leader = *leader;
+  } else {
+    after.leader = has_lost_leader ? ChooseOutsideIsr(election, partition, replicas, before, context) : BrokerId{-1};
+    if (after.leader < BrokerId{0}) return std::nullopt;
+    isr = {after.leader};
+    // From now on the leader's log counts, and those of the others may differ from it.
+    if (!Contains(before.eligible, after.leader)) {
+      after.isr = after.eligible = {};
+      after.epoch_starts.clear();
+    }
+  }
+  ++after.leader_epoch.value;
+  ++after.partition_epoch;
+  if (has_lost_leader)
+    std::erase_if(isr, [&](BrokerId broker) { return !is_online(broker) && !context.awaited.contains(broker); });
+  if (election == Election::kControlledShutdown)
+    std::erase_if(isr, [&](BrokerId broker) { return context.shutting_down.contains(broker); });
+  SetIsr(partition, std::move(isr), context, after);
+  return after;
+}
+
+std::optional<Leadership> ElectFirst(const TopicPartition& partition, const std::vector<BrokerId>& replicas,
+                                     const ControllerContext& context) {
+  Leadership first;
+  for (const BrokerId replica : replicas)
+    if (context.IsOnline({partition, replica})) first.isr.push_back(replica);
+  if (first.isr.empty()) return std::nullopt;
+  first.leader = first.isr.front();
+  return first;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,1 @@
+slipstream_folder(embed_records slipstream_log)

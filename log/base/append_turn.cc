@@ -1,0 +1,28 @@
+#include "log/base/append_turn.h"
+
+#include <boost/asio/this_coro.hpp>
+
+namespace slipstream {
+
+asio::awaitable<void> AppendTurn::Take() {
+  if (is_free()) {
+    --free_;
+    co_return;
+  }
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  asio::steady_timer called(executor, asio::steady_timer::time_point::max());
+  waiting_.push_back(&called);
+  co_await called.async_wait(kAwait);
+}
+
+// The turn goes straight to the one who waits longest: it never becomes free, so that no newcomer slips in between.
+void AppendTurn::Release() {
+  if (waiting_.empty()) {
+    ++free_;
+    return;
+  }
+  waiting_.front()->cancel();
+  waiting_.pop_front();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,240 @@
+// One segment of a partition's log: a .log file of whole record batches in offset order, with its indexes. Batches are
+// appended at the end or truncated from it; all but the last segment of a log are sealed. Owned by one PartitionLog and
+// used on its thread only.
+//
+// Appending takes two steps, so that many batches cost one write: Stage each batch, which counts it and adds its index
+// entries in memory; then WriteStaged the bytes of all of them.
+#pragma once
+
+#include <absl/status/status.h>
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/base/asio.h"
+#include "log/base/offset.h"
+#include "log/io/direct_appender.h"
+#include "log/io/file_io.h"
+#include "log/record/record_batch.h"
+#include "log/segment/offset_index.h"
+#include "log/segment/segment_name.h"
+#include "log/segment/time_index.h"
+#include "log/segment/transaction_index.h"
+
+namespace slipstream {
+
+struct LogConfig;
+class BatchHeaderReader;
+
+// Where a batch lies in a segment, and what its header says.
+struct BatchPlace {
+  FilePosition position;
+  uint64_t bytes = 0;
+  Offset base_offset, last_offset;
+  LeaderEpoch leader_epoch;
+  Timestamp max_timestamp;
+};
+
+class Segment {
+ public:
+  // Creates the files of an empty segment. Removes files that a failed attempt left under these names first (LOG-87),
+  // except a producer snapshot: it describes the records before the segment.
+  // REQUIRES (all four): `directory` and `config` outlive the segment.
+  static absl::StatusOr<std::unique_ptr<Segment>> Create(FileIo& io, const StoredPath& directory, Offset base_offset,
+                                                         const LogConfig& config);
+  // Creates a segment for compaction, under names that end in .cleaned until it is swapped in.
+  static absl::StatusOr<std::unique_ptr<Segment>> CreateCleaned(FileIo& io, const StoredPath& directory,
+                                                                Offset base_offset, const LogConfig& config);
+  // Opens an existing segment; its files are closed again until they are used. kDataLoss: the .log is above 2^31-1
+  // bytes.
+  static absl::StatusOr<std::unique_ptr<Segment>> Open(FileIo& io, const StoredPath& directory, Offset base_offset,
+                                                       const LogConfig& config);
+  // Opens one that CreateCleaned has made.
+  static absl::StatusOr<std::unique_ptr<Segment>> OpenCleaned(FileIo& io, const StoredPath& directory,
+                                                              Offset base_offset, const LogConfig& config);
+  // Call it after the files have been renamed from .cleaned to their final names. REQUIRES: not used since OpenCleaned.
+  void SwappedIn();
+  // Removes all files of a segment, the .log first: the next start removes indexes without a .log. Open files stay
+  // readable.
+  static absl::Status RemoveFiles(FileIo& io, const std::filesystem::path& directory, Offset base_offset);
+
+  // Renames all files of a segment to .deleted, the .log first, and returns the new names (LOG-58). Readers go on
+  // reading them. Removing them comes later, because a disk needs 0.2 s and more to free a GB. A producer snapshot of
+  // that offset is renamed too.
+  static absl::StatusOr<std::vector<std::filesystem::path>> MarkDeleted(FileIo& io,
+                                                                        const std::filesystem::path& directory,
+                                                                        Offset base_offset);
+
+  Offset base_offset() const { return name_.base_offset; }
+  std::filesystem::path path() const { return name_.path(); }  // of the .log
+  // Where the content ends. Staged batches do not count, nor do the zeros behind a file that was grown ahead.
+  uint64_t size_bytes() const { return written_.bytes; }
+
+  // Opens the files and reads where the indexes end. Rebuilds the indexes if they hold offsets at or above `end`, where
+  // the log ends. Call it before Fits and Stage.
+  absl::Status LoadForAppend(Offset end = Offset{std::numeric_limits<int64_t>::max()});
+  bool ready_for_append() const { return loaded_ && !torn_; }  // LoadForAppend would do nothing
+  // Returns false when the batch belongs in a new segment (LOG-82). An empty segment takes any batch whose offsets are
+  // within 2^31-1 of its base.
+  // REQUIRES: LoadForAppend() was OK.
+  bool Fits(const RecordBatchView& batch) const;
+  // Stages one batch. REQUIRES: Fits(batch). On error the batch is not staged.
+  absl::Status Stage(const RecordBatchView& batch) { return Account(batch, batch.bytes().size(), staged_); }
+  bool StageMayWrite();  // a chunk of an index is almost full
+  void Unstage();        // drops all staged batches and their index entries
+  // Writes the staged batches, whose bytes are `run`. On error none of them is in the segment, and torn bytes are
+  // truncated before the next write.
+  asio::awaitable<absl::Status> WriteStaged(IoQueue& queue, ByteSpan run, WriteHint hint);
+  // Does the same at once, through the page cache. REQUIRES: WritesNow(queue, run.size()).
+  absl::Status WriteStagedNow(IoQueue& queue, ByteSpan run);
+  // True when a write of `bytes` goes through the page cache and is too small to be worth queueing.
+  bool WritesNow(const IoQueue& queue, size_t bytes) const;
+
+  // Adds a transaction whose abort marker was just written to this segment to its transaction index (LOG-121).
+  absl::Status AppendAborted(const AbortedTransactionEntry& entry) {
+    indexes_unsynced_ = may_have_aborted_ = true;
+    return indexes().transactions.Append(entry);
+  }
+  // Does the same in memory, without opening the file. WriteAborted writes it, as do Seal, FilesToSync and Release.
+  void NoteAborted(const AbortedTransactionEntry& entry) {
+    indexes_unsynced_ = may_have_aborted_ = true;
+    indexes().transactions.AppendLater(entry);
+  }
+  absl::Status WriteAborted() { return indexes_ == nullptr ? absl::OkStatus() : indexes_->transactions.Flush(); }
+
+  // Adds the last time index entry, writes both indexes to their files and truncates the .log to its content (LOG-86).
+  absl::Status Seal();
+  // Returns the files that changed since the last MarkSynced, after writing all index entries to them. Returns all
+  // files of a segment that was just opened or created, because it is unknown what of them is durable.
+  absl::StatusOr<std::vector<std::shared_ptr<File>>> FilesToSync();
+  bool loaded() const { return loaded_; }
+  bool unsynced() const { return log_unsynced_ || indexes_unsynced_; }
+  // True if files were closed before what was written to them was synced. Linux forgets the write error of a file that
+  // nobody has open, so only a sync of the whole file system reports it.
+  bool closed_unsynced() const { return closed_unsynced_; }
+  // Counts the segment as durable. REQUIRES: the caller fsyncs FilesToSync(), or fails the log.
+  void MarkSynced() { log_unsynced_ = indexes_unsynced_ = closed_unsynced_ = false; }
+  bool appending() const { return staged_.bytes != written_.bytes; }
+  // Closes the files until the next use. REQUIRES: not appending.
+  void Release();
+  // Releases if nothing is being appended and the process had few descriptors left when the files were opened.
+  void ReleaseIfScarce() {
+    if (scarce_ && !appending()) Release();
+  }
+
+  // Truncates at the start of the first batch whose last offset is >= `offset` (LOG-99). Returns where the segment ends
+  // now: at `offset`, or at the start of that batch if `offset` lies inside it (LOG-100).
+  absl::StatusOr<Offset> TruncateTo(Offset offset);
+
+  // Returns the first batch whose last offset is >= `offset` (LOG-146). Rebuilds an index that points to a wrong place,
+  // unless an append runs.
+  absl::StatusOr<std::optional<BatchPlace>> Find(Offset offset);
+  // Returns the first batch behind `place` that compaction has left records in; nullopt: there is none.
+  absl::StatusOr<std::optional<BatchPlace>> NextWithRecords(const BatchPlace& place);
+  // Returns the first batch with a timestamp >= `timestamp` among those whose last offset is >= `lowest` (LOG-155).
+  absl::StatusOr<std::optional<BatchPlace>> FindTimestamp(Timestamp timestamp, Offset lowest);
+  absl::StatusOr<std::optional<BatchPlace>> LastBatch();
+  absl::StatusOr<Offset> BatchesEnd();  // the offset after the last batch; the base offset if there is none
+  // Returns the largest timestamp in the time index; -1: no record has one. The first call rebuilds an index that
+  // contradicts the batches.
+  absl::StatusOr<Timestamp> MaxTimestamp();
+  // Returns true if the batches themselves show a record of `time` or later. Ask before deleting a segment for its
+  // MaxTimestamp. Where batches are unreadable, the time of the file counts.
+  absl::StatusOr<bool> HasRecordFrom(Timestamp time);
+  absl::StatusOr<std::shared_ptr<File>> LogFile();
+  absl::StatusOr<std::vector<AbortedTransactionEntry>> AbortedTransactions();
+  // Returns an offset that is not below any in the `bytes` from `from` on; nullopt: they may reach the segment's end
+  // (LOG-151).
+  absl::StatusOr<std::optional<Offset>> UpperBoundOffset(FilePosition from, uint64_t bytes);
+
+  // Calls `visit` with each batch header, from the start or from the batch that holds `from`, until it fails.
+  absl::Status ForEachHeader(const std::function<absl::Status(const BatchHeaderReader&)>& visit);
+  absl::Status ForEachHeaderFrom(Offset from, const std::function<absl::Status(const BatchHeaderReader&)>& visit);
+  // True if the batches from the last index entry on end exactly where the file does (LOG-136).
+  absl::StatusOr<bool> EndsOnBatch();
+  // kDataLoss: the transaction index does not fit the segment (LOG-123).
+  absl::Status CheckTransactionIndex() { return indexes().transactions.Check(); }
+  // Rebuilds both indexes from the batch headers. kDataLoss: the headers do not lead to the end of the file.
+  absl::Status RebuildIndexes();
+  // Reads the whole file, checks every CRC, rebuilds both indexes, empties the transaction index and calls `visit` with
+  // each sound batch (LOG-138). Returns the length of the sound part. Does not truncate the file: later segments have
+  // to be removed first, then call CutTo.
+  absl::StatusOr<uint64_t> Recover(std::vector<std::byte>& buffer,
+                                   const std::function<absl::Status(const RecordBatchView&)>& visit);
+  absl::Status CutTo(uint64_t bytes);  // truncates to what Recover has returned
+
+ private:
+  // What an append has to know about the batches before it.
+  struct Progress {
+    uint64_t bytes = 0;
+    uint64_t bytes_since_entry = 0;  // LOG-88
+    uint64_t offset_entries = 0;
+    uint64_t time_entries = 0;
+    TimeIndexEntry max_timestamp;              // with the last offset of the first batch that has it (LOG-92)
+    std::optional<Timestamp> first_timestamp;  // of the first batch; nullopt: no batch yet
+  };
+
+  struct Indexes {
+    OffsetIndex offsets;
+    TimeIndex times;
+    TransactionIndex transactions;
+  };
+
+  Segment(FileIo& io, const StoredPath& directory, Offset base_offset, const LogConfig& config,
+          absl::string_view mark = "");
+
+  static absl::StatusOr<std::unique_ptr<Segment>> CreateMarked(FileIo& io, const StoredPath& directory,
+                                                               Offset base_offset, const LogConfig& config,
+                                                               absl::string_view mark);
+  static absl::StatusOr<std::unique_ptr<Segment>> OpenMarked(FileIo& io, const StoredPath& directory,
+                                                             Offset base_offset, const LogConfig& config,
+                                                             absl::string_view mark);
+
+  Indexes& indexes() {
+    if (indexes_ == nullptr) MakeIndexes();
+    return *indexes_;
+  }
+  void MakeIndexes();
+  absl::Status OpenFiles();
+  absl::StatusOr<bool> IndexesEndWithin(Offset end);
+  absl::Status Account(const RecordBatchView& header, uint64_t size, Progress& progress);
+  absl::Status ResetIndexes(Progress& progress);
+  absl::Status CutLogFile();
+  absl::StatusOr<bool> UseDirect(WriteHint hint);  // true: direct_ is set and does the next write
+  WriteHint HintForQueue(WriteHint hint, size_t bytes) const;
+  absl::Status FinishWrite(const absl::Status& written);
+  absl::Status ReloadMaxTimestamp();
+  absl::StatusOr<TimeIndexEntry> MaxTimestampEntry();
+  absl::StatusOr<bool> TimeIndexFits();
+  absl::Status LookForRecordFrom(Timestamp time);  // raises newest_seen_, and ends once that has reached `time`
+  absl::Status ForEachHeaderAt(FilePosition at, const std::function<absl::Status(const BatchHeaderReader&)>& visit);
+  absl::StatusOr<std::optional<BatchPlace>> FindFrom(const OffsetIndexEntry& entry, Offset offset);
+
+  FileIo& io_;
+  const LogConfig& config_;
+  SegmentFile name_;                        // of the .log
+  std::unique_ptr<Indexes> indexes_;        // nullptr until used: most segments of a log are idle
+  std::shared_ptr<File> file_;              // nullptr until used; shared with the slices that readers hold
+  std::unique_ptr<DirectAppender> direct_;  // set while writes bypass the page cache; the file is then too long
+  int small_writes_ = 0;                    // in a row, since direct_ was set
+  bool scarce_ = false;                     // half of the files that the process may open were open before file_
+  bool loaded_ = false;                     // the files are open, and written_ is complete
+  bool known_ = false;                      // written_ is complete, not only its size; the files may be closed
+  bool torn_ = false;                       // the file may be longer than written_.bytes
+  bool log_unsynced_ = true, indexes_unsynced_ = true;  // changed since the last MarkSynced
+  bool closed_unsynced_ = false;
+  bool time_index_checked_ = false;                // it was made from the batches, or compared with them
+  bool may_have_aborted_ = true;                   // false: the transaction index is known to be empty
+  std::optional<TimeIndexEntry> last_time_entry_;  // counts until known_; saves retention from opening the index
+  Timestamp newest_seen_;                          // by HasRecordFrom, which need not read the batches again until then
+  Progress written_, staged_;                      // staged_ is ahead of written_ only during an append
+};
+
+}  // namespace slipstream

@@ -1,0 +1,2 @@
+# Optional: neither the program nor the public classes use it.
+slipstream_folder(state slipstream_log PkgConfig::ROCKSDB LEVEL O2)

@@ -1,0 +1,388 @@
+#include "session/server/server_connection.h"
+
+#include <absl/strings/str_cat.h>
+#include <sys/socket.h>
+
+#include <boost/asio/dispatch.hpp>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "log/base/status.h"
+#include "session/server/client_address.h"
+#include "session/server/network_threads.h"
+
+namespace slipstream {
+namespace {
+
+using asio::ip::tcp;
+
+// The smallest request header: API key, version, correlation id.
+constexpr int32_t kRequestBytesMin = 8;
+// Memory grows with the received bytes, not with the claimed size: it starts with this much and doubles.
+constexpr size_t kReadAhead = 16 << 10;
+// Once a sixteenth of a request has arrived, the address space for all of it is reserved. Each larger buffer on the way
+// would be copied, and stay in the heap of its thread: together as much again as the request.
+constexpr size_t kReservedPerArrivedByte = 16;
+// The most that one connection keeps for its next request.
+constexpr size_t kKeptBytesMax = 8 << 20;
+// Clients that do not read such a response may lose their connections.
+constexpr size_t kLargeResponse = 64 << 10;
+// Over TLS a client counts as one that reads after each piece of this size.
+constexpr size_t kTlsWriteBytes = 256 << 10;
+// A connection without a request for so long frees its memory.
+constexpr std::chrono::seconds kMemoryKept{10};
+
+bool IsProduce(ByteSpan request_begin) {
+  return request_begin.size() >= sizeof(ApiKey) &&
+         ReadBigEndian<int16_t>(request_begin, 0) == static_cast<int16_t>(ApiKey::kProduce);
+}
+
+absl::Status Lost(absl::string_view doing, absl::string_view why) {
+  return absl::UnavailableError(absl::StrCat("connection lost while ", doing, ": ", why));
+}
+
+}  // namespace
+
+ServerConnection::ServerConnection(tcp::socket socket, const tcp::endpoint& client, const ServerConfig& config,
+                                   RequestHandler& handler)
+    : config_(config),
+      handler_(handler),
+      server_(socket.get_executor()),
+      protocol_(client.protocol()),
+      peer_(DescribeClient(client)),
+      begin_(std::chrono::steady_clock::now()),
+      sasl_(config.sasl),
+      identity_{.host = HostAsJavaWritesIt(client.address()), .listener = config.listener},
+      socket_(std::move(socket)),
+      idle_timer_(server_),
+      refusal_timer_(server_),
+      last_progress_(begin_) {
+  if (config.produce_room != nullptr) room_.emplace(config.produce_room);
+  boost::system::error_code ignored;
+  socket_.set_option(tcp::no_delay(true), ignored);
+  socket_.native_non_blocking(true, ignored);
+}
+
+asio::awaitable<absl::Status> ServerConnection::ServeRequests() {
+  if (config_.tls && tls_ == nullptr) {
+    const absl::Status secured = co_await StartTls();
+    if (absl::IsCancelled(secured)) CloseSocket();  // it left without a byte, as a check of the port does
+    if (!closed_ && !secured.ok()) co_return secured;
+  }
+  has_logged_in_ |= config_.sasl.mechanisms.empty();
+
+  while (!closed_) {
+    if (ShouldChangeThread()) co_return absl::OkStatus();
+    const absl::StatusOr<bool> read = co_await ReadRequest();
+    if (closed_ || (read.ok() && !*read)) break;
+    if (!read.ok()) co_return read.status();
+
+    place_->BecomeBusy(last_progress_);
+    const absl::Status handled = co_await HandleRequest();
+    if (closed_) break;
+    if (!handled.ok()) co_return handled;
+
+    if (!sasl_.refusal().ok()) {  // slows down a client that guesses passwords
+      const auto now = std::chrono::steady_clock::now();
+      place_->BecomeIdle(now);  // others may take it meanwhile
+      refusal_timer_.expires_at(place_->RefuseLogin(config_.failed_login_delay, now));
+      (void)co_await refusal_timer_.async_wait(kAwait);
+      if (closed_) break;
+    }
+    if (response_.frame.bytes.size() >= kLargeResponse)
+      place_->BeginSending(response_.frame.bytes.size(), std::chrono::steady_clock::now());
+    const absl::Status sent = co_await Send(response_);
+    place_->EndSending();
+    response_.regions.clear();  // frees files and memory that nobody else needs
+
+    if (closed_ || absl::IsCancelled(sent)) break;  // it left while it waited for a response: consumers do
+    if (!sent.ok()) co_return sent;
+    if (!sasl_.refusal().ok()) co_return sasl_.refusal();
+    KeepMemory(kKeptBytesMax);
+    place_->BecomeIdle(last_progress_);
+    if (response_.pause.count() > 0 && !closed_) {
+      refusal_timer_.expires_after(std::exchange(response_.pause, {}));
+      (void)co_await refusal_timer_.async_wait(kAwait);
+    }
+  }
+  CloseSocket();
+  co_return absl::OkStatus();
+}
+
+void ServerConnection::LookForTheEnd() {
+  if (ahead_bytes_ > 0 || std::exchange(looking_, true)) return;  // the next request must be handled first
+  socket_.async_wait(tcp::socket::wait_read, [weak = weak_from_this()](const boost::system::error_code& error) {
+    const std::shared_ptr<ServerConnection> self = weak.lock();
+    if (self == nullptr) return;
+    self->looking_ = false;
+    if (error || self->closed_ || !self->handling_ || self->ahead_bytes_ > 0) return;
+    std::byte next;
+    if (self->tls_ != nullptr) {
+      const TlsStream::Peek ahead = self->tls_->LookAhead();
+      if (ahead == TlsStream::Peek::kNothing) self->LookForTheEnd();
+      if (ahead == TlsStream::Peek::kEnd) self->PostClientLeft();
+      return;
+    }
+    const ssize_t peeked = ::recv(self->socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
+    if (peeked > 0) return;  // the client's next request; anything after it cannot be seen
+    if (peeked < 0 && (errno == EAGAIN || errno == EINTR)) {
+      self->LookForTheEnd();
+    } else {
+      self->PostClientLeft();
+    }
+  });
+}
+
+asio::awaitable<absl::Status> ServerConnection::StartTls() {
+  const auto on_trouble = [this](const absl::Status& trouble) {
+    asio::dispatch(server_, [on_error = config_.on_error, trouble] { on_error(trouble); });
+  };
+  absl::StatusOr<TlsContext> context = TlsContextOfServer(*config_.tls, config_.tls_role, on_trouble);
+  if (!context.ok()) co_return context.status();
+  tls_ = std::make_unique<TlsStream>(socket_, *std::move(context));
+  SLIP_CO_RETURN_IF_ERROR(co_await tls_->Accept());
+
+  std::optional<std::string> user = tls_->PeerSubject();
+  if (!user) co_return absl::OkStatus();
+  const auto find_user = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(user, config_.user_of_certificate(*user));
+    co_return absl::OkStatus();
+  };
+  if (config_.user_of_certificate) SLIP_CO_RETURN_IF_ERROR(co_await OnServersThread(find_user));
+  identity_.principal = absl::StrCat("User:", *user);
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<bool>> ServerConnection::ReadRequest() {
+  std::array<std::byte, 4> prefix;
+  if (ahead_bytes_ >= prefix.size()) co_await LetOthersRun();
+  while (ahead_bytes_ < prefix.size()) {
+    const std::span<std::byte> free = std::span(ahead_).subspan(ahead_bytes_);
+    TlsStream::IoResult first;
+    is_waiting_ = true;
+    if (tls_ == nullptr) {
+      first = co_await socket_.async_read_some(asio::buffer(free.data(), free.size()), kAwait);
+    } else {
+      first = co_await tls_->Read(free.first(prefix.size()));  // TLS has a buffer of its own
+    }
+    is_waiting_ = false;
+
+    const auto& [error, read] = first;
+    ahead_bytes_ += read;
+    if (error == asio::error::eof && ahead_bytes_ == 0) co_return false;
+    if (error == asio::error::connection_reset) co_return false;
+    if (error) co_return Lost("reading a request", error.message());
+  }
+  TakeAhead(prefix);
+
+  const auto claimed = ReadBigEndian<int32_t>(prefix, 0);
+  const int32_t allowed = has_logged_in_ ? config_.request_bytes_max : config_.login_bytes_max;
+  if (claimed < kRequestBytesMin || claimed > allowed)
+    co_return absl::DataLossError(absl::StrCat("request of ", claimed, " bytes, ", kRequestBytesMin, " to ", allowed,
+                                               " allowed", has_logged_in_ ? "" : " before the login"));
+  request_bytes_ = static_cast<size_t>(claimed);
+  for (size_t have = 0; have < request_bytes_;) {
+    if (!is_in_room_ && NeedsRoom(have)) co_await WaitForRoom();
+    if (closed_) co_return false;
+
+    const size_t target =
+        std::min(request_bytes_, std::max({kReadAhead, 2 * have, tls_ == nullptr ? buffer_.size() : 0}));
+    if (have * kReservedPerArrivedByte >= request_bytes_) buffer_.reserve(request_bytes_);
+    if (buffer_.size() < target) buffer_.resize(target);
+    const std::span<std::byte> free = std::span(buffer_).subspan(have, target - have);
+    TlsStream::IoResult result;
+    if (ahead_bytes_ > 0) {
+      std::get<size_t>(result) = TakeAhead(free);
+    } else if (tls_ == nullptr) {
+      result = co_await socket_.async_read_some(asio::buffer(free.data(), free.size()), kAwait);
+    } else {
+      // Records hold no password of a client, and wiping them costs 6 % of the CPU time.
+      tls_->WipeWhatIsRead(!IsProduce(std::span(buffer_).first(have)));
+      result = co_await tls_->ReadSome(free);
+      tls_->WipeWhatIsRead(true);
+    }
+    const auto& [error, read] = result;
+    if (error) co_return Lost(absl::StrCat("reading byte ", have, " of a request of ", claimed), error.message());
+    have += read;
+    last_progress_ = std::chrono::steady_clock::now();
+  }
+
+  is_in_room_ = NeedsRoom(request_bytes_);
+  if (is_in_room_) room_->OnArrived(request_bytes_);
+  co_return true;
+}
+
+// Any connection may have kReadAhead bytes.
+bool ServerConnection::NeedsRoom(size_t arrived_bytes) const {
+  if (!room_ || !has_logged_in_) return false;
+  return request_bytes_ > kReadAhead && IsProduce(std::span(buffer_).first(arrived_bytes));
+}
+
+asio::awaitable<void> ServerConnection::WaitForRoom() {
+  is_in_room_ = true;
+  if (room_->Take(request_bytes_, last_progress_)) co_return;
+
+  const auto wake = std::make_shared<asio::steady_timer>(socket_.get_executor());
+  while (!closed_ && !room_->Take(request_bytes_, last_progress_, wake)) {
+    wake->expires_after(ProduceRoom::kArrivalMax);
+    (void)co_await wake->async_wait(kAwait);
+    last_progress_ = std::chrono::steady_clock::now();  // the client is not idle
+  }
+}
+
+size_t ServerConnection::TakeAhead(std::span<std::byte> into) {
+  const size_t bytes = std::min(into.size(), ahead_bytes_);
+  std::memcpy(into.data(), ahead_.data(), bytes);
+
+  ahead_bytes_ -= bytes;
+  std::memmove(ahead_.data(), ahead_.data() + bytes, ahead_bytes_);
+  std::memset(ahead_.data() + ahead_bytes_, 0, bytes);  // may have held a password
+  return bytes;
+}
+
+asio::awaitable<absl::Status> ServerConnection::HandleRequest() {
+  const std::span<std::byte> request = std::span(buffer_).first(request_bytes_);
+  ByteCursor cursor(request);
+  absl::StatusOr<RequestHeader> header = DecodeRequestHeader(cursor);
+  if (!header.ok()) co_return header.status();
+  response_.frame.bytes.clear();
+  response_.frame.splices.clear();
+  response_.regions.clear();
+  const std::span<std::byte> body = request.subspan(cursor.position());
+  if (header->api_key == ApiKey::kSaslHandshake || header->api_key == ApiKey::kSaslAuthenticate)
+    co_return co_await Authenticate(*header, body);
+  SLIP_CO_RETURN_IF_ERROR(sasl_.Handle(*header, body, response_.frame).status());  // refuses it without a login
+
+  handling_ = true;
+  if (network_thread_ != nullptr) {
+    prepared_ = co_await handler_.Prepare(*header, body);
+    // Only the handler knows whether it will wait. A Produce request rarely waits for long, so CheckIdle looks for it.
+    if (header->api_key != ApiKey::kProduce) LookForTheEnd();
+  }
+
+  const auto handle = [&, arrived = last_progress_] {
+    CheckServersThread();
+    if (config_.threads != nullptr) config_.threads->MeasureLoad(arrived);
+    return handler_.Handle(*std::move(header), body, *this, response_);
+  };
+  absl::Status handled = co_await OnServersThread(handle);
+
+  if (handled.ok() && prepared_ != nullptr) handled = prepared_->Finish(response_);
+  prepared_ = nullptr;
+  if (std::exchange(is_in_room_, false)) room_->Release();
+  handling_ = false;
+  last_progress_ = std::chrono::steady_clock::now();
+  co_return handled;
+}
+
+// The server's thread knows the users.
+asio::awaitable<absl::Status> ServerConnection::Authenticate(const RequestHeader& header, ByteSpan body) {
+  const auto handle = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(const bool has_responded, sasl_.Handle(header, body, response_.frame));
+    co_return has_responded ? absl::OkStatus() : absl::UnimplementedError("SaslAuthenticate without a SaslHandshake");
+  };
+  const absl::Status handled = co_await OnServersThread(handle);
+  Wipe(buffer_);  // may hold a password
+
+  if (handled.ok() && sasl_.has_authenticated()) {
+    has_logged_in_ = true;
+    identity_.principal = absl::StrCat("User:", sasl_.user());
+  }
+  co_return handled;
+}
+
+// With acks=all the request may still wait for a long time.
+void ServerConnection::OnWritten(LogDirKey log_dir) {
+  if (std::exchange(is_in_room_, false)) {
+    if (!place_->Keep(buffer_.capacity())) buffer_ = std::vector<std::byte>();
+    room_->Release();
+  }
+  if (room_) room_->MoveTo(log_dir);
+}
+
+asio::awaitable<absl::Status> ServerConnection::Send(const ServerResponse& response) {
+  return response.frame.splices.empty() ? SendBytes(response.frame.bytes, false) : SendSpliced(response);
+}
+
+absl::Status ServerConnection::LostWhileSending(const boost::system::error_code& error) {
+  const bool has_left = error == asio::error::broken_pipe || error == asio::error::connection_reset;
+  return has_left ? absl::CancelledError(error.message()) : Lost("sending", error.message());
+}
+
+asio::awaitable<absl::Status> ServerConnection::SendBytes(ByteSpan bytes, bool more_follows) {
+  if (tls_ != nullptr) {
+    while (!bytes.empty()) {
+      const size_t size = std::min(bytes.size(), kTlsWriteBytes);
+      const std::array<asio::const_buffer, 1> piece = {asio::buffer(bytes.data(), size)};
+      const TlsStream::IoResult sent = co_await tls_->Write(piece, more_follows || size < bytes.size());
+      if (const auto& error = std::get<0>(sent)) co_return LostWhileSending(error);
+      bytes = bytes.subspan(size);
+      last_progress_ = std::chrono::steady_clock::now();
+      place_->HasRead(last_progress_);
+    }
+    co_return absl::OkStatus();
+  }
+  while (!bytes.empty()) {
+    const int flags = MSG_NOSIGNAL | MSG_DONTWAIT | (more_follows ? MSG_MORE : 0);
+    const ssize_t sent = ::send(socket_.native_handle(), bytes.data(), bytes.size(), flags);
+    if (sent >= 0) {
+      bytes = bytes.subspan(static_cast<size_t>(sent));
+      continue;
+    }
+    if (errno == EINTR) continue;
+    if (errno != EAGAIN) co_return LostWhileSending({errno, boost::system::system_category()});
+    const absl::Status writable = co_await WaitWritable();
+    if (!writable.ok()) co_return writable;
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ServerConnection::WaitWritable() {
+  auto [error] = co_await socket_.async_wait(tcp::socket::wait_write, kAwait);
+  if (error || closed_) co_return Lost("sending", error ? error.message() : "closed");
+  last_progress_ = std::chrono::steady_clock::now();
+  place_->HasRead(last_progress_);
+  co_return absl::OkStatus();
+}
+
+// Checks now and then, which is cheaper than moving a timer with every request.
+void ServerConnection::WatchIdle() {
+  const auto now = std::chrono::steady_clock::now();
+  auto next = std::min(now + kMemoryKept, last_progress_ + config_.idle_max);
+  if (!has_logged_in_) next = std::min(next, begin_ + config_.login_max);
+  watches_idle_ = true;
+  idle_timer_.expires_at(next);
+  idle_timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
+    const std::shared_ptr<ServerConnection> self = weak.lock();
+    if (self == nullptr) return;
+    self->watches_idle_ = false;
+    if (!error && !self->closed_) self->CheckIdle();
+  });
+}
+
+void ServerConnection::CheckIdle() {
+  const auto now = std::chrono::steady_clock::now();
+  if (handling_) {
+    last_progress_ = now;
+    LookForTheEnd();
+  }
+  if (now - last_progress_ >= config_.idle_max || (!has_logged_in_ && now - begin_ >= config_.login_max))
+    return CloseSocket();
+  if (is_waiting_ && now - last_progress_ >= kMemoryKept) KeepMemory(0);
+  WatchIdle();
+}
+
+// Keeps the memory of this request for the next one, unless that is more than `bytes_max`.
+void ServerConnection::KeepMemory(size_t bytes_max) {
+  const size_t bytes = buffer_.capacity() + response_.frame.bytes.capacity() + gathered_.capacity();
+  const bool may_keep = bytes <= bytes_max;
+  if (place_->Keep(may_keep ? bytes : 0) && may_keep) return;
+  buffer_ = std::vector<std::byte>();  // `= {}` would keep the memory
+  gathered_ = std::vector<std::byte>();
+  response_.frame = EncodedFrame();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,2 @@
+slipstream_folder(settings slipstream_fetcher LEVEL Og)
+add_subdirectory(time)

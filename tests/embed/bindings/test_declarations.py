@@ -1,0 +1,77 @@
+"""The crate and the Go package have all of the C interface. This needs neither Rust nor Go."""
+
+import re
+import subprocess
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+CRATE = ROOT / "embed" / "rust"
+# Both call a more general function instead, or free one event at a time.
+NOT_WRAPPED = {"slipstream_controller_spread_replicas", "slipstream_events_free", "slipstream_reader_new"}
+# Go also passes an empty leader's log to the more general elections, and polls on a goroutine.
+NOT_IN_GO = NOT_WRAPPED | {"slipstream_controller_elect_most_complete", "slipstream_controller_elect_unclean",
+                           "slipstream_follower_descriptor", "slipstream_replicas_descriptor"}
+# The crate has these as the last arm of a match.
+MATCHED_BY_DEFAULT = {"SLIPSTREAM_ABOUT_OTHER", "SLIPSTREAM_ERROR", "SLIPSTREAM_FAILED", "SLIPSTREAM_FAILING", "SLIPSTREAM_ROLE_NONE"}
+# Go gets these from the blocking forms.
+RESULTS_OF_BEGIN = {f"slipstream_event.{field}" for field in ("results", "result_count", "replica_list", "stored_list", "counters", "listed",
+                                                              "producer_list", "batches", "progress_list", "source")}
+
+
+def code_of(paths):
+    """Returns the files without their comments, and with a form feed between them."""
+    return re.sub(r"//.*", "", "\n\f".join(path.read_text() for path in sorted(paths)))
+
+
+HEADERS = code_of((ROOT / "include" / "slipstream" / "c").glob("*.h"))
+RUST = code_of(path for path in (CRATE / "src").glob("*.rs") if path.name != "sys.rs")
+GO = code_of(path for path in (ROOT / "embed" / "go").glob("*.go") if not path.name.endswith("_test.go"))
+EXPORTED = set(re.findall(r"(slipstream_\w+);", (ROOT / "cmake" / "slipstream.map").read_text()))
+
+
+def functions_in(code):
+    return set(re.findall(r"(slipstream_\w+)\(", code))
+
+
+def constants_in(code):
+    return set(re.findall(r"SLIPSTREAM_(?!C_)\w+", code))
+
+
+def fields_missing_in(code, separator):
+    """Looks for each field in the blocks of code that name its struct, or everywhere if none does."""
+    blocks, missing = code.split(separator), set()
+    for struct, body in re.findall(r"typedef struct (\w+) \{(.*?)\}", HEADERS, re.DOTALL):
+        if re.search(rf"pub type \w+ = sys::{struct};", code):
+            continue
+        users = "".join(block for block in blocks if re.search(rf"\b{struct}\b", block)) or code
+        fields = set(re.findall(r"(\w+)(?:\[\w+\])?[,;]", body)) - {"size", "reserved"}
+        missing |= {f"{struct}.{field}" for field in fields - set(re.findall(r"\w+", users))}
+    return missing
+
+
+class DeclarationsTest(unittest.TestCase):
+    def test_declarations_match_the_headers(self):
+        checked = subprocess.run([ROOT / "scripts" / "generate-rust", "--check"], capture_output=True, text=True, check=False)
+        self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
+
+    def test_each_declared_function_is_exported(self):
+        self.assertEqual(functions_in(HEADERS), EXPORTED)
+
+    def test_rust_has_each_function(self):
+        self.assertEqual(EXPORTED - functions_in(RUST), NOT_WRAPPED)
+
+    def test_go_has_each_function_in_its_blocking_form(self):
+        self.assertEqual({name.replace("_begin_", "_") for name in EXPORTED} - functions_in(GO), NOT_IN_GO)
+
+    def test_rust_has_each_field(self):
+        self.assertEqual(fields_missing_in(RUST, "\f"), set())  # by file, since Rust infers most types
+
+    def test_go_has_each_field(self):
+        self.assertEqual(fields_missing_in(GO, "\n}\n"), RESULTS_OF_BEGIN)
+
+    def test_rust_has_each_constant(self):
+        self.assertEqual(constants_in(HEADERS) - constants_in(RUST), MATCHED_BY_DEFAULT)
+
+    def test_go_has_each_constant(self):
+        self.assertEqual(constants_in(HEADERS) - constants_in(GO), set())

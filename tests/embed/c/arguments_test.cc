@@ -1,0 +1,280 @@
+// What every function of the C interface does with wrong pointers and sizes, and after its handle was closed.
+#include <cstring>
+#include <tuple>
+#include <type_traits>
+
+#include "tests/embed/c/c_broker.h"
+#include "tests/embed/c/client_port.h"
+
+namespace slipstream::c_test {
+namespace {
+
+// Programs are built with these sizes. When a struct grows, its old size becomes its kFirstSize in embed/c/call.h.
+// Padding could not be told from a later field.
+template <class Struct, size_t kBytes>
+constexpr bool kHasLayout = sizeof(Struct) == kBytes && std::has_unique_object_representations_v<Struct>;
+static_assert(kHasLayout<slipstream_error, 1024> && kHasLayout<slipstream_partition, 256>);
+static_assert(kHasLayout<slipstream_state, 820> && kHasLayout<slipstream_isr_change, 672>);
+static_assert(kHasLayout<slipstream_stored, 336> && kHasLayout<slipstream_counters, 152>);
+static_assert(kHasLayout<slipstream_replicas_options, 56> && kHasLayout<slipstream_follower_options, 72>);
+static_assert(kHasLayout<slipstream_append_request, 304> && kHasLayout<slipstream_marker_request, 296>);
+static_assert(kHasLayout<slipstream_read_request, 320> && kHasLayout<slipstream_offset_request, 296>);
+static_assert(kHasLayout<slipstream_listed_offset, 24> && kHasLayout<slipstream_record, 64>);
+static_assert(kHasLayout<slipstream_batch_producer, 24>);
+static_assert(kHasLayout<slipstream_append_batch, 24> && kHasLayout<slipstream_read_limits, 16>);
+
+// Calls the function once for each pointer, with NULL in its place. `optional`: a bit for each that may be NULL.
+template <class... Parameters>
+void ExpectNullIsRefused(const char* name, uint32_t optional, slipstream_code (*function)(Parameters...),
+                         std::type_identity_t<Parameters>... arguments) {
+  constexpr bool kIsPointer[] = {std::is_pointer_v<Parameters>...};
+  for (size_t null_at = 0; null_at + 1 < sizeof...(Parameters); ++null_at) {
+    if (!kIsPointer[null_at] || (optional >> null_at & 1) != 0) continue;
+    SCOPED_TRACE(std::string(name) + ", parameter " + std::to_string(null_at));
+    std::tuple<Parameters...> changed{arguments...};
+    size_t at = 0;
+    std::apply([&](auto&... each) { ((each = at++ == null_at ? std::decay_t<decltype(each)>{} : each), ...); },
+               changed);
+    EXPECT_ERROR(std::apply(function, changed), SLIPSTREAM_INVALID_ARGUMENT, "is NULL");
+  }
+}
+
+// These give `visit` each function that takes a handle, with arguments that are right.
+#define VISIT(optional, function, ...) visit(#function, optional, function, __VA_ARGS__, &error)
+template <class Visit>
+void ForEachCallOf(slipstream_replicas* handle, const Visit& visit) {
+  const slipstream_state state = StateOf({1, {1}});
+  const slipstream_append_request append = {.size = sizeof append, .partition = kOrders};
+  const slipstream_marker_request marker = {.size = sizeof marker, .partition = kOrders};
+  const slipstream_read_request read = {.size = sizeof read, .partition = kOrders};
+  const slipstream_offset_request offsets = {.size = sizeof offsets, .partition = kOrders};
+  slipstream_listed_offset listed = {.size = sizeof listed};
+  slipstream_counters counters = {.size = sizeof counters};
+  slipstream_event* event = nullptr;
+  slipstream_replica_list* replicas = nullptr;
+  slipstream_stored_list* stored = nullptr;
+  slipstream_producer_list* producers = nullptr;
+  const char* text = nullptr;
+  size_t count = 0;
+  int small = 0;
+  int64_t large = 0;
+  VISIT(0, slipstream_replicas_poll, handle, &event, 1, 0, &count);
+  VISIT(0, slipstream_replicas_descriptor, handle, &small);
+  VISIT(0, slipstream_replicas_address, handle, &text);
+  VISIT(0, slipstream_replicas_set_broker, handle, 2, "127.0.0.1:1");
+  VISIT(0, slipstream_replicas_clean_stop_epoch, handle, &large);
+  VISIT(0, slipstream_replicas_set_own_epoch, handle, 1);
+  VISIT(0, slipstream_replicas_set_broker_epoch, handle, 2, 1);
+  VISIT(1 << 3, slipstream_replicas_become, handle, &state, 1, nullptr);
+  VISIT(0, slipstream_replicas_stop, handle, &kOrders);
+  VISIT(0, slipstream_replicas_delete, handle, &kOrders);
+  VISIT(1 << 2, slipstream_replicas_configure, handle, "orders", "");
+  VISIT(0, slipstream_replicas_set_quotas, handle, -1, -1);
+  VISIT(0, slipstream_replicas_list, handle, &replicas);
+  VISIT(0, slipstream_replicas_stored, handle, &stored);
+  VISIT(0, slipstream_replicas_counters, handle, &counters);
+  VISIT(1 << 4, slipstream_replicas_append, handle, &append, "batch", 5, nullptr);
+  VISIT(0, slipstream_replicas_answer, handle, 1, 0);
+  VISIT(0, slipstream_replicas_write_marker, handle, &marker);
+  VISIT(0, slipstream_replicas_read, handle, &read);
+  VISIT(0, slipstream_replicas_list_offset, handle, &offsets, &listed);
+  VISIT(0, slipstream_replicas_find_offset, handle, &kOrders, 0, &large);
+  VISIT(0, slipstream_replicas_find_epoch_end, handle, &kOrders, 0, -1, &small, &large);
+  VISIT(0, slipstream_replicas_delete_records, handle, &kOrders, 0);
+  VISIT(0, slipstream_replicas_producers, handle, &kOrders, &producers);
+  VISIT(0, slipstream_replicas_remove, handle, &state);
+  VISIT(0, slipstream_replicas_begin_set_broker, handle, 0, 2, "127.0.0.1:1");
+  VISIT(0, slipstream_replicas_begin_set_own_epoch, handle, 0, 1);
+  VISIT(0, slipstream_replicas_begin_set_broker_epoch, handle, 0, 2, 1);
+  VISIT(0, slipstream_replicas_begin_become, handle, 0, &state, 1);
+  VISIT(0, slipstream_replicas_begin_stop, handle, 0, &kOrders);
+  VISIT(0, slipstream_replicas_begin_delete, handle, 0, &kOrders);
+  VISIT(0, slipstream_replicas_begin_remove, handle, 0, &state);
+  VISIT(1 << 3, slipstream_replicas_begin_configure, handle, 0, "orders", "");
+  VISIT(0, slipstream_replicas_begin_set_quotas, handle, 0, -1, -1);
+  VISIT(0, slipstream_replicas_begin_list, handle, 0);
+  VISIT(0, slipstream_replicas_begin_stored, handle, 0);
+  VISIT(0, slipstream_replicas_begin_counters, handle, 0);
+  VISIT(0, slipstream_replicas_begin_list_offset, handle, 0, &offsets);
+  VISIT(0, slipstream_replicas_begin_find_offset, handle, 0, &kOrders, 0);
+  VISIT(0, slipstream_replicas_begin_find_epoch_end, handle, 0, &kOrders, 0, -1);
+  VISIT(0, slipstream_replicas_begin_delete_records, handle, 0, &kOrders, 0);
+  VISIT(0, slipstream_replicas_begin_producers, handle, 0, &kOrders);
+  VISIT(1 << 3, slipstream_replicas_configure_topic, handle, "orders", state.topic_id, "");
+  VISIT(1 << 4, slipstream_replicas_begin_configure_topic, handle, 0, "orders", state.topic_id, "");
+  VISIT(0, slipstream_replicas_delete_records_confirmed, handle, &kOrders, 0, 0, &large);
+  VISIT(0, slipstream_replicas_begin_delete_records_confirmed, handle, 0, &kOrders, 0, 0);
+  VISIT(0, slipstream_replicas_close, handle);
+}
+
+template <class Visit>
+void ForEachCallOf(slipstream_follower* handle, const Visit& visit) {
+  slipstream_event* event = nullptr;
+  slipstream_batches* batches = nullptr;
+  slipstream_progress_list* list = nullptr;
+  slipstream_source* source = nullptr;
+  size_t count = 0;
+  int descriptor = 0;
+  VISIT(0, slipstream_follower_poll, handle, &event, 1, 0, &count);
+  VISIT(0, slipstream_follower_descriptor, handle, &descriptor);
+  VISIT(0, slipstream_follower_wait_until_caught_up, handle, 0);
+  VISIT(0, slipstream_follower_read, handle, &kOrders, 0, 1, &batches);
+  VISIT(0, slipstream_follower_progress, handle, &list);
+  VISIT(0, slipstream_follower_describe_source, handle, &source);
+  VISIT(0, slipstream_follower_begin_wait_until_caught_up, handle, 0, 0);
+  VISIT(0, slipstream_follower_begin_read, handle, 0, &kOrders, 0, 1);
+  VISIT(0, slipstream_follower_begin_progress, handle, 0);
+  VISIT(0, slipstream_follower_begin_describe_source, handle, 0);
+  VISIT(0, slipstream_follower_stop, handle);
+  VISIT(0, slipstream_follower_close, handle);
+}
+
+constexpr auto kExpectNullIsRefused = [](auto... all) { ExpectNullIsRefused(all...); };
+constexpr auto kExpectClosed = [](const char* name, uint32_t, auto function, auto... arguments) {
+  SCOPED_TRACE(name);
+  EXPECT_ERROR(function(arguments...), SLIPSTREAM_CLOSED, "closed");
+};
+
+template <class Handle, class Poll>
+void DropEvents(Handle* handle, Poll poll) {
+  slipstream_event* events[8];
+  for (size_t count = 0; poll(handle, events, 8, 0, &count, nullptr) == SLIPSTREAM_OK;)
+    slipstream_events_free(events, count);
+}
+
+TEST(CArguments, ReplicasRefuseNullAndCallsAfterClose) {
+  const Broker broker;
+  ForEachCallOf(broker.handle, kExpectNullIsRefused);
+  MUST(slipstream_replicas_close(broker.handle, &error));
+  DropEvents(broker.handle, slipstream_replicas_poll);
+  ForEachCallOf(broker.handle, kExpectClosed);
+}
+
+TEST(CArguments, FollowerRefusesNullAndCallsAfterClose) {
+  const Broker broker;
+  const ClientPort port(broker.address);
+  const slipstream_follower_options options = {
+      .size = sizeof options, .flags = SLIPSTREAM_DELIVER, .bootstrap_servers = port.address(), .topics = "orders"};
+  slipstream_follower* follower = nullptr;
+  MUST(slipstream_follower_start(&options, &follower, &error));
+  ForEachCallOf(follower, kExpectNullIsRefused);
+  MUST(slipstream_follower_close(follower, &error));
+  DropEvents(follower, slipstream_follower_poll);
+  ForEachCallOf(follower, kExpectClosed);
+  slipstream_follower_free(follower);
+}
+
+TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
+  const auto visit = kExpectNullIsRefused;
+  slipstream_state state = StateOf({1, {1}});
+  const slipstream_isr_change change = {.size = sizeof change};
+  const slipstream_stored log = {.size = sizeof log};
+  const slipstream_record record = {.size = sizeof record};
+  const slipstream_batch_producer producer = {.size = sizeof producer};
+  const slipstream_aborted_range aborted = {};
+  const slipstream_replicas_options of_replicas = {.size = sizeof of_replicas};
+  const slipstream_follower_options of_follower = {.size = sizeof of_follower};
+  const int32_t alive[] = {1};
+  slipstream_ids ids{};
+  slipstream_replicas* replicas = nullptr;
+  slipstream_follower* follower = nullptr;
+  slipstream_batches* batches = nullptr;
+  slipstream_reader* reader = nullptr;
+  const slipstream_record* next = nullptr;
+  bool flag = false;
+  VISIT(0, slipstream_replicas_open, &of_replicas, &replicas);
+  VISIT(0, slipstream_follower_start, &of_follower, &follower);
+  VISIT(1 << 3, slipstream_controller_create, &state, alive, 1, &flag);
+  VISIT(1 << 2, slipstream_controller_set_min_isr, &state, 1, &flag);
+  VISIT(0, slipstream_controller_spread_replicas, alive, 1, 1, 1, &ids);
+  VISIT(0, slipstream_controller_spread_replicas_after, alive, 1, 1, 1, 0, &ids);
+  VISIT(1 << 3 | 1 << 5, slipstream_controller_accept_isr, &state, &change, alive, nullptr, 1, &flag);
+  VISIT(1 << 4, slipstream_controller_broker_died, &state, 1, alive, 1, &flag);
+  VISIT(1 << 5, slipstream_controller_broker_started, &state, 1, true, alive, 1, &flag);
+  VISIT(0, slipstream_controller_needs_logs, &state, &flag);
+  VISIT(1 << 5, slipstream_controller_elect_most_complete, &state, &log, 1, alive, 1, &flag);
+  VISIT(1 << 5, slipstream_controller_elect_unclean, &state, &log, 1, alive, 1, &flag);
+  VISIT(1 << 4, slipstream_controller_move_leader, &state, 1, alive, 1, &flag);
+  VISIT(1 << 4, slipstream_controller_reassign, &state, &ids, alive, 1, &flag);
+  VISIT(1 << 5, slipstream_controller_reassign_from, &state, &ids, &ids, alive, 1, &flag);
+  VISIT(0, slipstream_controller_needs_leader_log, &state, &flag);
+  VISIT(1 << 1 | 1 << 6, slipstream_controller_elect_most_complete_after, &state, &log, &log, 1, alive, 1, &flag);
+  VISIT(1 << 1 | 1 << 6, slipstream_controller_elect_unclean_after, &state, nullptr, &log, 1, alive, 1, &flag);
+  VISIT(0, slipstream_batch_make, &record, 1, &batches);
+  VISIT(0, slipstream_batch_make_for, &producer, &record, 1, &batches);
+  VISIT(0, slipstream_reader_new, "batch", 5, 0, &reader);
+  VISIT(0, slipstream_reader_new_committed, "batch", 5, 0, &aborted, 1, &reader);
+  VISIT(1 << 2, slipstream_controller_create_from_copy, &state, &log, &flag);
+  VISIT(0, slipstream_replicas_adopt_copy, &of_replicas, "source");
+  MUST(slipstream_reader_new(nullptr, 0, 0, &reader, &error));
+  VISIT(0, slipstream_reader_next, reader, &next);
+  slipstream_free(reader);
+  EXPECT_ERROR(slipstream_replicas_open(&of_replicas, &replicas, &error), SLIPSTREAM_INVALID_ARGUMENT, "cluster_id");
+  EXPECT_EQ(slipstream_replicas_close(nullptr, nullptr), SLIPSTREAM_INVALID_ARGUMENT);
+  slipstream_free(nullptr);
+  slipstream_events_free(nullptr, 1);
+  slipstream_replicas_free(nullptr);
+  slipstream_follower_free(nullptr);
+}
+
+TEST(CArguments, WrongSizesAndFlagsAreRefused) {
+  const Broker broker;
+  for (const uint32_t size : {0U, 8U, 300U, 305U, 100'000U, ~0U}) {
+    const slipstream_read_request read = {.size = size};
+    slipstream_counters counters = {.size = size == 300 ? 148 : size};
+    EXPECT_ERROR(slipstream_replicas_read(broker.handle, &read, &error), SLIPSTREAM_INVALID_ARGUMENT, "sizeof");
+    EXPECT_ERROR(slipstream_replicas_counters(broker.handle, &counters, &error), SLIPSTREAM_INVALID_ARGUMENT, "sizeof");
+  }
+  const auto expect_refused = [&](slipstream_read_request read, const char* part) {
+    read.size = sizeof read;
+    EXPECT_ERROR(slipstream_replicas_read(broker.handle, &read, &error), SLIPSTREAM_INVALID_ARGUMENT, part);
+  };
+  expect_refused({.flags = SLIPSTREAM_COMMIT}, "flags 0x100");
+  expect_refused({.reserved = 1}, "reserved");
+  expect_refused({.wait_ms = -1}, "wait_ms");
+  slipstream_read_request endless{};
+  std::memset(endless.partition.topic, 'x', sizeof endless.partition.topic);
+  expect_refused(endless, "NUL");
+  const slipstream_state crowded = StateOf({33, {}});
+  EXPECT_ERROR(slipstream_replicas_become(broker.handle, &crowded, 1, nullptr, &error), SLIPSTREAM_INVALID_ARGUMENT,
+               "count is 33");
+  const slipstream_append_request append = {.size = sizeof append, .partition = kOrders};
+  EXPECT_ERROR(slipstream_replicas_append(broker.handle, &append, "", ~size_t{0}, nullptr, &error),
+               SLIPSTREAM_INVALID_ARGUMENT, "length");
+}
+
+TEST(CArguments, StructsOfALaterReleaseWork) {
+  struct LaterState {
+    slipstream_state known;
+    int32_t later[3];
+  } states[2] = {{StateOf({1, {1}}), {}}, {StateOf({1, {1}}, {"orders", 1}), {}}};
+  const Broker broker;
+  const auto become = [&] { return slipstream_replicas_become(broker.handle, &states[0].known, 2, nullptr, &error); };
+  states[0].known.size = sizeof(LaterState);
+  EXPECT_ERROR(become(), SLIPSTREAM_INVALID_ARGUMENT, "states[1] has another size");
+  states[1].known.size = sizeof(LaterState);
+  states[1].later[2] = 1;
+  EXPECT_ERROR(become(), SLIPSTREAM_INVALID_ARGUMENT, "needs a later release");
+  states[1].later[2] = 0;
+  MUST(become());
+
+  struct {
+    slipstream_counters known;
+    uint64_t later;
+  } counters = {{.size = sizeof counters}, 7};
+  MUST(slipstream_replicas_counters(broker.handle, &counters.known, &error));
+  EXPECT_EQ(counters.known.size, sizeof counters);
+  EXPECT_EQ(counters.known.leaders, 2U);
+  EXPECT_EQ(counters.later, 0U);
+}
+
+TEST(CArguments, LongMessageIsCut) {
+  const std::string partitions(5000, 'x');
+  const slipstream_follower_options options = {.size = sizeof options, .partitions = partitions.c_str()};
+  slipstream_follower* follower = nullptr;
+  EXPECT_ERROR(slipstream_follower_start(&options, &follower, &error), SLIPSTREAM_INVALID_ARGUMENT, "partitions: 'xx");
+  EXPECT_EQ(std::strlen(error.message), sizeof error.message - 1);
+}
+
+}  // namespace
+}  // namespace slipstream::c_test

@@ -1,0 +1,63 @@
+// Batches of the broker's own, and the reader.
+#include "tests/embed/c/c_broker.h"
+
+namespace slipstream::c_test {
+namespace {
+
+TEST(CRecords, BatchOfAProducerHasTheBytesThatAClientSends) {
+  const slipstream_record record = {.size = sizeof record, .timestamp = 1000, .value = {"a", 1}};
+  const slipstream_batch_producer producer = {
+      .size = sizeof producer, .flags = SLIPSTREAM_TRANSACTIONAL, .producer_id = 7, .first_sequence = 3};
+  slipstream_batches *plain = nullptr, *stamped = nullptr;
+  MUST(slipstream_batch_make(&record, 1, &plain, &error));
+  MUST(slipstream_batch_make_for(&producer, &record, 1, &stamped, &error));
+  const Owned<slipstream_batches> first(plain), second(stamped);
+  EXPECT_EQ(Bytes(stamped->bytes, stamped->bytes + stamped->length),
+            InTransaction({plain->bytes, plain->bytes + plain->length}, 7, 3));
+}
+
+TEST(CRecords, RepeatedBatchOfAProducerIsAppendedOnce) {
+  const Broker broker;
+  broker.Become(StateOf({1, {1}}));
+  const slipstream_batch_producer producer = {.size = sizeof producer, .producer_id = 7, .producer_epoch = 2};
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(broker.Append(BatchOf({"a", "b"}, &producer))->appended->offset, 0);
+  EXPECT_EQ(broker.Read({})->fetched->high_watermark, 2);
+}
+
+TEST(CRecords, HeadersAreWritten) {
+  slipstream_header headers[] = {{{"trace", 5}, {"1", 1}}, {{"", 0}, {nullptr, 0}}};
+  const slipstream_record record = {.size = sizeof record, .header_count = 2, .headers = headers};
+  slipstream_batches* made = nullptr;
+  MUST(slipstream_batch_make(&record, 1, &made, &error));
+  const Owned<slipstream_batches> batch(made);
+  slipstream_reader* opened = nullptr;
+  MUST(slipstream_reader_new(batch->bytes, batch->length, 0, &opened, &error));
+  const Owned<slipstream_reader> reader(opened);
+  const slipstream_record* read = nullptr;
+  MUST(slipstream_reader_next(opened, &read, &error));
+  const auto text = [](slipstream_bytes bytes) {
+    return bytes.data == nullptr ? "null" : std::string(static_cast<const char*>(bytes.data), bytes.length);
+  };
+  ASSERT_EQ(read->header_count, 2U);
+  EXPECT_EQ(text(read->headers[0].key) + "=" + text(read->headers[0].value), "trace=1");
+  EXPECT_EQ(text(read->headers[1].key) + "=" + text(read->headers[1].value), "=null");
+  headers[1].key.data = nullptr;
+  EXPECT_ERROR(slipstream_batch_make(&record, 1, &made, &error), SLIPSTREAM_INVALID_ARGUMENT, "key.data is NULL");
+}
+
+TEST(CRecords, WrongProducersAreRefused) {
+  const slipstream_record record = {.size = sizeof record};
+  for (slipstream_batch_producer producer : {slipstream_batch_producer{.flags = 2},
+                                             {.producer_id = -1},
+                                             {.producer_epoch = -1},
+                                             {.producer_epoch = 65536},
+                                             {.first_sequence = -1}}) {
+    producer.size = sizeof producer;
+    slipstream_batches* made = nullptr;
+    EXPECT_ERROR(slipstream_batch_make_for(&producer, &record, 1, &made, &error), SLIPSTREAM_INVALID_ARGUMENT,
+                 "producer");
+  }
+}
+
+}  // namespace
+}  // namespace slipstream::c_test

@@ -1,2 +1,0 @@
-# `follow` with embedded leaders. tests/situations has what it does when its source is in trouble.
-slipstream_python_test(follow 20 LABELS all)

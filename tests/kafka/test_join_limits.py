@@ -1,8 +1,0 @@
-"""One client costs the others nothing: what `join` does with requests that are cheap to send and could be dear to answer."""
-
-from tests.limits.brokers import JoinLimitsTestCase
-from tests.support.limits_checks import LimitsChecks
-
-
-class JoinLimitsTest(LimitsChecks, JoinLimitsTestCase):
-    pass

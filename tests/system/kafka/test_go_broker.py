@@ -1,0 +1,334 @@
+"""The broker in examples/go-broker, on the C interface: Kafka's clients lose nothing while its leaders fail."""
+
+import collections
+import pathlib
+import signal
+import subprocess
+import time
+
+from tests.system.kafka.go_cluster import BROKERS, GoCluster, build
+from tests.system.kafka.kafka_cluster import Driver, java_command, kafka_script
+from tests.system.kafka.ledger import call, one_record
+from tests.system.kafka.random_faults import fault_chance
+from tests.support.api_keys import ADD_PARTITIONS_TO_TXN, END_TXN, FETCH, INIT_PRODUCER_ID, PRODUCE
+from tests.support.exchange import errors_in
+from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
+from tests.support.log_files import read_log
+from tests.support.messages import partitions_of
+from tests.support.program_runs import ProgramTestCase, wait_until
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOPIC, PARTITIONS = "orders", 3
+ROUNDS, RECORDS = 100, 250  # in a round each of the four producers writes so many records
+SECONDS = 180
+WRITE_TXN_MARKERS = 27
+INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, CONCURRENT_TRANSACTIONS, TRANSACTION_COORDINATOR_FENCED = 47, 48, 51, 52
+PASSING_ERRORS = (3, 6, 7, 19, 20)  # on a busy machine a session may expire, and another broker leads
+
+
+def is_aborted(number):
+    """The transactions of a fifth of the rounds: a tenth of all records. Some of these rounds have a fault."""
+    return number % 10 in (2, 6)
+
+
+class Client:
+    """A process of clients/scripted_client.py or ScriptedClient.java."""
+
+    def __init__(self, name, command, bootstrap, work):
+        self.name, self._told = name, 0
+        self._done, self._log, self._read = (work / f"{name}.{kind}" for kind in ("done", "log", "read"))
+        with open(self._done, "w") as done, open(self._log, "w") as log:
+            self._process = subprocess.Popen(
+                [*command, bootstrap, TOPIC, str(PARTITIONS), name, self._read], stdin=subprocess.PIPE, stdout=done, stderr=log, bufsize=0)
+
+    def tell(self, command):
+        self._check()
+        self._process.stdin.write(f"{command}\n".encode())
+        self._told += 1
+
+    def wait(self):
+        self._wait_until(lambda: self._done.read_text().count("done ") == self._told, f"command {self._told}")
+
+    def read(self, count):
+        """Returns the consumer's records as (partition, offset, value), sorted by partition only, once it has `count`."""
+        self._wait_until(lambda: self._read.read_text().count("\n") >= count, f"{count} records")
+        lines = (line.split(" ", 2) for line in self._read.read_text().splitlines())
+        return sorted(((int(partition), int(offset), value) for partition, offset, value in lines), key=lambda record: record[0])
+
+    def _wait_until(self, condition, what):
+        wait_until(lambda: self._check() or condition(), lambda: f"{what} of {self}", SECONDS, 0.02)
+
+    def _check(self):
+        if self._process.poll() is not None:
+            raise AssertionError(f"ended: {self}")
+
+    def close(self):
+        self._process.kill()
+        self._process.communicate()
+
+    def __str__(self):
+        return f"{self.name}\n{self._log.read_text()[-4000:]}"
+
+
+class Transaction:
+    """A transactional producer that sends the requests that a test names, and returns their error codes."""
+
+    def __init__(self, cluster, timeout_ms=600_000):
+        self._cluster, self._sequence = cluster, 0
+
+        def is_initialized():
+            response = call(cluster.address(0), INIT_PRODUCER_ID, 1, string("raw") + int32(timeout_ms))
+            self.id, self.epoch = response["producer"], response["epoch"]
+            return response["error"] == 0
+
+        wait_until(is_initialized, "a producer id")
+
+    def _to_coordinator(self, api, body):
+        """Tries again while the markers of the last transaction are written."""
+
+        def attempt():
+            response = call(self._cluster.address(0), api, 1, string("raw") + int64(self.id) + int16(self.epoch) + body)
+            return CONCURRENT_TRANSACTIONS not in errors_in(response) and response
+
+        return max(errors_in(wait_until(attempt, "the markers")), default=0)
+
+    def add(self):
+        return self._to_coordinator(ADD_PARTITIONS_TO_TXN, array([string(TOPIC) + array([int32(0)])]))
+
+    def commit(self):
+        return self._to_coordinator(END_TXN, int8(1))
+
+    def write(self, value):
+        batch = one_record(value, producer=(self.id, self.epoch, self._sequence))
+        body = string("raw") + int16(-1) + int32(30_000) + array([string(TOPIC) + array([int32(0) + data(batch)])])
+        error, response = ask_leader(self._cluster, PRODUCE, 3, body)
+        self.offset = response["offset"]
+        self._sequence += error == 0
+        return error
+
+    def late_marker(self):
+        """Sends the commit marker of the coordinator's first round."""
+        topics = b"\2" + bytes([len(TOPIC) + 1]) + TOPIC.encode() + b"\2" + int32(0) + b"\0"
+        marker = int64(self.id) + int16(self.epoch) + int8(1) + topics + int32(0) + b"\0"
+        with WireClient(self._cluster.ledger.describe(TOPIC)[0]["address"], seconds=30) as connection:
+            response = connection.call(request(WRITE_TXN_MARKERS, 1, b"\0\2" + marker + b"\0"))
+        return int.from_bytes(response[-6:-4], "big")
+
+
+def ask_leader(cluster, api, version, body):
+    """Returns the error code of partition 0, and its part of the response."""
+
+    def attempt():
+        if not (address := cluster.ledger.describe(TOPIC)[0]["address"]):
+            return None
+        [response] = partitions_of(call(address, api, version, body))
+        error = response["error"]
+        return error not in PASSING_ERRORS and (error, response)
+
+    return wait_until(attempt, "a response of the leader")
+
+
+class GoBrokerTest(ProgramTestCase):
+    @classmethod
+    def set_up_class(cls):
+        cls.programs = build(cls.work)
+
+    def setUp(self):
+        self.cluster = GoCluster(self.start, self.programs, self.work / self._testMethodName)
+        self.addCleanup(self.cluster.close)
+        self.cluster.create(TOPIC)
+        self.ledger = self.cluster.ledger
+
+    def test_clients_lose_nothing_while_leaders_fail(self):
+        self.chance, self.round = fault_chance(1), 0
+        self.start_clients()
+        self.begin_round(first=True)
+        self.end_round()
+        for variant in ("in a transaction", "at its end", "with a quick return"):
+            for fault in ("killed", "frozen", "emptied"):
+                self.let_a_leader_fail(fault, variant)
+        self.assert_all_is_read_once_and_in_order()
+        self.assert_replicas_are_equal()
+
+    def start_clients(self):
+        home = subprocess.run([HERE / "clients" / "install"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+        commands = {"java": java_command(kafka_script("classpath").strip(), HERE / "ScriptedClient.java"),
+                    "librdkafka": [f"{home}/bin/python", HERE / "clients" / "scripted_client.py"]}
+        self.clients = []
+        for name, command in commands.items():
+            self.clients.append(Client(name, command, self.cluster.bootstrap, self.work))
+            self.addCleanup(self.clients[-1].close)
+
+    def tell(self, *commands):
+        for client in self.clients:
+            for command in commands:
+                client.tell(command)
+
+    def wait(self):
+        for client in self.clients:
+            client.wait()
+
+    def begin_round(self, first=False):
+        """Returns when the transactions have records in all partitions, and the clients are sending the rest."""
+        # A leader takes any sequence from a producer that it does not know, so its first batch must be the only one in flight.
+        start = PARTITIONS if first else RECORDS // 5
+        self.tell("begin", f"write {start}", "flush")
+        self.wait()
+        self.tell(f"write {RECORDS - start}")
+
+    def end_round(self):
+        self.tell("flush", "abort" if is_aborted(self.round) else "commit")
+        self.round += 1
+
+    def write_rounds(self, count):
+        for _ in range(count):
+            self.begin_round()
+            self.end_round()
+        self.wait()
+
+    def let_a_leader_fail(self, fault, variant):
+        """Takes eleven rounds. The fault comes in the first, while both clients have records or markers under way."""
+        last = self.round + 11
+        self.ledger.wait_for_full_isr(TOPIC)
+        self.begin_round()
+        victim = self.chance.choice(wait_until(lambda: [broker for broker in self.cluster.leaders(TOPIC) if broker > 0], "a leader"))
+        run = self.cluster.runs[victim]
+        if variant == "at its end":
+            self.tell("flush")
+            self.wait()
+            self.end_round()
+        time.sleep(self.chance.uniform(0, 0.005 if variant == "at its end" else 0.06))
+        self.assertTrue(run.running, str(run))
+        if fault == "frozen":
+            run.process.send_signal(signal.SIGSTOP)
+        else:
+            run.kill()
+        if fault == "emptied":
+            self.cluster.empty_disk(victim)
+        if variant == "at its end":
+            self.begin_round()
+        self.end_round()
+
+        # A quick one is back before its session expires, or, if frozen, before the clients have given up on it.
+        is_quick = variant == "with a quick return"
+        if is_quick and fault != "frozen":
+            self.cluster.start_broker(victim)
+        wait_until(lambda: victim not in self.cluster.leaders(TOPIC), f"another leader than broker {victim}, which was {fault} {variant}")
+        if not is_quick:
+            self.write_rounds(3)
+        if fault == "frozen":
+            run.process.send_signal(signal.SIGCONT)
+        elif not is_quick:
+            self.cluster.start_broker(victim)
+        self.write_rounds(last - self.round)
+
+    def assert_all_is_read_once_and_in_order(self):
+        written = {(f"{client.name}-{kind}", partition): list(range(partition, ROUNDS * RECORDS, PARTITIONS))
+                   for client in self.clients for kind in ("idempotent", "transactional") for partition in range(PARTITIONS)}
+        committed = {(producer, partition): [n for n in numbers if producer.endswith("idempotent") or not is_aborted(n // RECORDS)]
+                     for (producer, partition), numbers in written.items()}
+        self.assertEqual([sum(map(len, records.values())) for records in (written, committed)], [100_000, 90_000])
+        for client in self.clients:  # they have read during the faults
+            self.assert_records(f"{client.name}'s consumer", client.read(90_000), committed)
+        driver = Driver(self.cluster.bootstrap, self.work / "driver.log")
+        self.addCleanup(driver.close)
+        for isolation, expected in (("read_committed", committed), ("read_uncommitted", written)):
+            self.assert_records(isolation, [(partition, offset, value) for partition, offset, _, value, _ in driver.read(TOPIC, isolation)], expected)
+
+    def assert_records(self, reader, records, expected):
+        found = collections.defaultdict(list)
+        for partition, _, value in records:
+            producer, number = value.split()
+            found[producer, partition].append(int(number))
+        self.assertEqual(found.keys(), expected.keys(), reader)
+        for key, numbers in expected.items():
+            if found[key] != numbers:  # assertEqual would take minutes to compare them
+                at = next(at for at, (one, other) in enumerate(zip([*found[key], None], [*numbers, None])) if one != other)
+                self.fail(f"{reader}: {key} has {found[key][at:at + 5]} in place of {numbers[at:at + 5]}")
+
+    def assert_replicas_are_equal(self):
+        def are_equal():
+            return all(len({read_log(self.cluster.dir(broker) / f"{TOPIC}-{partition}").rstrip(b"\0") for broker in BROKERS}) == 1
+                       for partition in range(PARTITIONS))
+
+        self.ledger.wait_for_full_isr(TOPIC)
+        wait_until(are_equal, "the same bytes in all replicas")
+        for broker in BROKERS:
+            self.assertEqual(self.cluster.runs[broker].terminate(), 0, str(self.cluster.runs[broker]))
+
+    def write_some(self):
+        for _ in range(10):
+            self.assertEqual(self.ledger.writable(TOPIC, SECONDS), PARTITIONS)
+        self.ledger.wait_for_full_isr(TOPIC)
+
+    def test_a_restarted_controller_first_hears_from_an_empty_broker(self):
+        self.write_some()
+        for broker in (1, 2):
+            self.cluster.runs[broker].process.send_signal(signal.SIGSTOP)
+        self.cluster.runs[0].kill()
+        self.cluster.runs[3].kill()
+        self.cluster.empty_disk(3)
+        self.cluster.start_controller()
+        self.cluster.start_broker(3)
+        for broker in (1, 2):
+            self.cluster.runs[broker].process.send_signal(signal.SIGCONT)
+        self.write_some()
+        self.assertEqual(self.ledger.lost(), set())
+
+    def test_all_are_killed_and_the_first_returns_empty(self):
+        self.write_some()
+        for broker in BROKERS:
+            self.cluster.runs[broker].kill()
+        self.cluster.empty_disk(3)
+        for broker in (3, 1, 2):
+            self.cluster.start_broker(broker)
+        self.write_some()
+        self.assertEqual(self.ledger.lost(), set())
+
+    def wait_for_stable(self, end, aborted):
+        """Waits until partition 0 has no open transaction below `end`. `aborted`: the first offset of each aborted one."""
+        body = int32(-1) + int32(0) + int32(0) + int32(1 << 20) + int8(1) + array([string(TOPIC) + array([int32(0) + int64(0) + int32(1 << 20)])])
+
+        def stable():
+            error, response = ask_leader(self.cluster, FETCH, 4, body)
+            return error == 0 and response["last_stable"] >= end and [[each["offset"] for each in response["aborted"] or ()]]
+
+        self.assertEqual(wait_until(stable, f"a last stable offset of {end}")[0], aborted)
+
+    def test_a_batch_outside_its_transaction_is_refused(self):
+        producer = Transaction(self.cluster)
+        self.assertEqual(producer.write(b"early"), INVALID_TXN_STATE)
+        self.assertEqual([producer.add(), producer.write(b"in time"), producer.commit()], [0, 0, 0])
+        self.wait_for_stable(2, aborted=[])
+        self.assertEqual(producer.write(b"late"), INVALID_TXN_STATE)
+
+    def test_a_late_marker_does_not_end_the_next_transaction(self):
+        producer = Transaction(self.cluster)
+        self.assertEqual([producer.add(), producer.write(b"first"), producer.commit(), producer.add(), producer.write(b"second")], [0] * 5)
+        self.assertEqual(producer.late_marker(), TRANSACTION_COORDINATOR_FENCED)
+
+    def test_a_successor_aborts_the_open_transaction_and_fences(self):
+        old = Transaction(self.cluster)
+        self.assertEqual([old.add(), old.write(b"old")], [0, 0])
+        self.cluster.runs[0].kill()  # the coordinator has stored the transaction
+        self.cluster.start_controller()
+        new = Transaction(self.cluster)
+        self.assertEqual([old.write(b"late"), old.commit()], [INVALID_PRODUCER_EPOCH] * 2)
+        self.assertEqual([new.add(), new.write(b"new"), new.commit()], [0, 0, 0])
+        self.wait_for_stable(4, aborted=[0])
+
+    def test_a_transaction_is_aborted_after_its_timeout(self):
+        def begin():
+            producer = Transaction(self.cluster, timeout_ms=2000)
+            return producer.add() == producer.write(b"forgotten") == 0 and producer
+
+        producer = wait_until(begin, "a record within the timeout")
+        self.wait_for_stable(producer.offset + 2, aborted=[producer.offset])
+        self.assertEqual(producer.commit(), INVALID_PRODUCER_EPOCH)
+
+    def test_a_malformed_request_closes_only_its_connection(self):
+        for frame in (request(PRODUCE, 3, b"\1"), request(PRODUCE, 99), request(999, 0), data(b""), int32(-1)):
+            for node in (0, 1):
+                with self.subTest(frame=frame, node=node), WireClient(self.cluster.address(node)) as client:
+                    self.assertIsNone(client.call(frame))
+        self.write_some()

@@ -1,0 +1,43 @@
+"""Which topics of a target a link writes to. mirror/test_target_topics.py has the same table for `mirror` and `restore`."""
+
+import re
+
+from tests.system.kafka.links import TopicsTestCase
+from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.support.retrying_client import RetryingClient
+from tests.support.target_topics import KINDS, TargetTopics, pattern_of, topics_of
+
+
+class KafkaClient(RetryingClient):
+    def create(self, topic, partitions=1):
+        """Waits for the broker, which learns of a topic after the controller."""
+        self.create_topic(topic, partitions, {})
+
+
+class LinkTargetsTest(TopicsTestCase):
+    def test_a_link_takes_only_empty_topics_and_its_own(self):
+        written = ("absent", "empty", "ours")
+        refused = [kind for kind in KINDS if kind not in written]
+        self.addCleanup(self.target.driver.delete_all_topics)  # once the link has ended
+        target = KafkaClient(self.target.bootstrap)
+        self.addCleanup(target.close)
+        table = TargetTopics(self, target)
+        config = self.config("targets")
+        link = self.link(config, pattern_of("ours"), source=table.source_address)
+        self.wait_until_caught_up(link, len(topics_of("ours")))
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        table.add_later_records()
+        untouched, empty = table.snapshot(*refused), table.snapshot("absent", "empty")
+
+        plan = self.check(EXIT_DONE, "mirror", "--mode", "link", "--source", table.source_address, "--target-config", config, "--topic", ".*",
+                          "--dry-run")
+        self.assertCountEqual(re.findall(r"topic (\S+) would not be copied", plan.stderr), topics_of(*refused), str(plan))
+        self.assertEqual(table.snapshot("absent", "empty"), empty)
+
+        link = self.link(config, ".*", source=table.source_address, extra=("--http", "127.0.0.1:0"))
+        states = dict.fromkeys(topics_of(*written), "leading") | dict.fromkeys(topics_of(*refused), "failed")
+        wait_until(lambda: self.states_of(link) == states, lambda: f"{self.states_of(link)} {link}")
+        self.promote(config, extra=[word for topic in topics_of(*refused) for word in ("--excuse", f"topic:{topic}")])
+        self.assertEqual(link.wait(), EXIT_DONE, str(link))
+        table.assert_complete(*written)
+        self.assertEqual(table.snapshot(*refused), untouched)

@@ -1,0 +1,29 @@
+#include "session/http/web_connections.h"
+
+#include <absl/strings/str_cat.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+
+#include "log/base/asio.h"
+
+namespace slipstream {
+namespace {
+
+// The kernel accepts connections for a socket that listens, and nobody responds.
+TEST(WebConnections, ASilentServerEndsARequest) {
+  asio::io_context context;
+  const asio::ip::tcp::acceptor silent(context, {asio::ip::address_v4::loopback(), 0});
+  const WebTransfer transfer{.url = absl::StrCat("http://127.0.0.1:", silent.local_endpoint().port(), "/a")};
+  std::atomic<bool> stop = false;
+  const absl::Status stalled = WebConnections("", std::chrono::milliseconds(200), stop).Send(transfer).status();
+  EXPECT_TRUE(absl::IsUnavailable(stalled)) << stalled;
+  EXPECT_THAT(stalled.ToString(), testing::HasSubstr("no byte has moved"));
+  stop = true;
+  EXPECT_TRUE(absl::IsCancelled(WebConnections("", std::chrono::hours(1), stop).Send(transfer).status()));
+}
+
+}  // namespace
+}  // namespace slipstream

@@ -1,0 +1,2 @@
+# `follow` with embedded leaders. tests/system/situations has what it does when its source is in trouble.
+slipstream_python_test(follow 20 LABELS all)

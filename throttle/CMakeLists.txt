@@ -1,0 +1,1 @@
+slipstream_folder(throttle slipstream_log LEVEL O2)

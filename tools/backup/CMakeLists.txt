@@ -1,0 +1,1 @@
+slipstream_folder(backup slipstream_description slipstream_audit)

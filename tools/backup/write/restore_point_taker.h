@@ -1,0 +1,80 @@
+// Takes a restore point at each interval, and passes it to the spool once all its records are there.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "tools/backup/write/restore_point_asker.h"
+#include "tools/backup/write/sudden_losses.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class RestorePointTaker {
+ public:
+  struct Sinks {
+    Spool& spool;
+    PartitionCopier& copier;
+    NoticeReporter& reporter;
+  };
+  // All outlive this. The store of `catalog` tells the time.
+  RestorePointTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Sinks sinks,
+                    const Catalog& catalog);
+
+  // Asks the source for restore points until the owner is cancelled. Calls `on_asked` after each.
+  asio::awaitable<void> Run(std::function<void()> on_asked);
+  // Takes the next restore point now.
+  void TakeSoon();
+  // Seals the restore points that are complete. Call it often while is_busy().
+  // `stored`: how many of the sealed ones the store has.
+  void SealComplete(int64_t stored);
+
+  bool is_busy() const { return wants_restore_point_ || is_asking_ || !pending_.empty(); }
+  bool awaits_records() const { return !pending_.empty(); }
+  int64_t sealed() const { return sealed_; }
+  // Returns sealed() as it was after the last restore point that only keeps deleted records,
+  // and does not show the source.
+  int64_t sealed_to_last_marks() const { return sealed_to_last_marks_; }
+  bool has_nothing() const { return has_nothing_; }  // the last restore point had no topics, so it was not sealed
+  // For how long the source has not described a whole restore point, and why it did not the last time.
+  std::chrono::steady_clock::duration failing_for() const;
+  const absl::Status& last_failure() const { return last_failure_; }
+
+ private:
+  asio::awaitable<void> AskWithRetries();
+  void AddPending(AskedRestorePoint asked);
+  void DropRestorePointsBeforeForks();
+  void Seal(RestorePoint restore_point);
+  void SealLastMarks(const SourceTopics::DeletedTopics& deleted);
+  // Reports the topics that have shrunk since the last restore point,
+  // and seals a restore point that keeps their last records.
+  void NoteSuddenLosses(const RestorePoint& next);
+  void CopyCompactedAgain(bool is_start);
+
+  const TaskGroup& owner_;
+  const BackupConfig& config_;
+  SourceTopics& source_;
+  Spool& spool_;
+  PartitionCopier& copier_;
+  NoticeReporter& reporter_;
+  const ObjectStore& store_;
+  RestorePointAsker asker_;
+  PendingRestorePoints pending_;
+  std::optional<RestorePoint> last_;  // the newest that is sealed or stored
+  std::set<std::string> ended_;       // topics that were deleted since the source was asked for it
+  SuddenLosses losses_;
+  InterruptibleSleep sleep_;
+  bool wants_restore_point_ = true, is_asking_ = false, has_nothing_ = false;
+  uint64_t forks_ = 0, elections_ = 0;  // as far as pending_ knows
+  uint64_t deletions_ = 0;              // as far as the sealed restore points know
+  int64_t sealed_ = 0, sealed_to_last_marks_ = 0;
+  std::optional<std::chrono::steady_clock::time_point> failing_since_;
+  absl::Status last_failure_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,68 @@
+#include "tools/backup/write/take_over.h"
+
+#include <absl/strings/str_cat.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <thread>
+
+#include "session/host_name.h"
+#include "tools/backup/write/uploader.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kLookForEntry{500}, kHeartbeatDelayMax{5'000};
+
+// Returns true if the writer was a process of this machine that has ended.
+bool IsKnownToBeDead(const BackupWriter& writer) {
+  if (writer.host != OwnHostName().value_or("") || writer.pid <= 0) return false;
+  return writer.pid == ::getpid() || (::kill(static_cast<pid_t>(writer.pid), 0) != 0 && errno == ESRCH);
+}
+
+}  // namespace
+
+absl::StatusOr<Catalog> TakeOverBackup(ObjectStore& store, const BackupConfig& config, const std::string& cluster_id,
+                                       const std::atomic<bool>& stop,
+                                       const std::function<void(const std::string&)>& on_wait) {
+  SLIP_ASSIGN_OR_RETURN(Catalog catalog, Catalog::OpenOrCreate(store, cluster_id));
+  SLIP_ASSIGN_OR_RETURN(const bool keeps_conditions, store.Probe());
+  if (!keeps_conditions && !config.is_only_writer)
+    return absl::FailedPreconditionError(
+        absl::StrCat(store.location(),
+                     " refuses or ignores If-None-Match, so a second backup there could overwrite this one. If you can "
+                     "rule that out, add --only-writer"));
+  const EntryHeader& last = catalog.head().header;
+  if (last.number == 0 || last.ends_run || IsKnownToBeDead(last.writer)) return catalog;
+
+  const std::string other = absl::StrCat("process ", last.writer.pid, " on ", last.writer.host);
+  const std::chrono::milliseconds silence = HeartbeatOf(last.writer) + kHeartbeatDelayMax;
+  const std::chrono::milliseconds age(std::max<int64_t>(TimeOf(store).value - last.time.value, 0));
+  const auto until = std::chrono::steady_clock::now() + silence - age;
+  for (bool is_first = true; std::chrono::steady_clock::now() < until; is_first = false) {
+    std::this_thread::sleep_for(kLookForEntry);
+    if (stop) return absl::CancelledError("interrupted");
+    SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> newer, ListNumbers(store, kLogFolder, last.number));
+    if (!newer.empty())
+      return absl::AbortedError(absl::StrCat("another backup writes to ", store.location(), ": ", other,
+                                             ". Stop that one first, or choose another --to"));
+    if (is_first && silence - age > 2 * kHeartbeatDelayMax)
+      on_wait(absl::StrCat("waiting up to ", std::chrono::ceil<std::chrono::seconds>(silence - age).count(),
+                           " s to see whether ", other, " still writes to ", store.location()));
+  }
+  return catalog;
+}
+
+BackupWriter DescribeThisWriter(const CatalogHead& head, const BackupConfig& config) {
+  const int64_t first_entry = head.header.number + 1;
+  return {.first_entry = first_entry,
+          .id = WriterId(first_entry, static_cast<uint32_t>(Uuid::Random().low)),
+          .host = OwnHostName().value_or(""),
+          .pid = ::getpid(),
+          .interval_ms = config.interval.count(),
+          .keep_ms = config.keep.count()};
+}
+
+}  // namespace slipstream

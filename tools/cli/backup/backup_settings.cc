@@ -1,0 +1,269 @@
+#include "tools/cli/backup/backup_settings.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "log/base/machine_limits.h"
+#include "log/base/status.h"
+#include "settings/copy_threads.h"
+#include "settings/follow_settings.h"
+#include "settings/paths.h"
+#include "settings/printable.h"
+#include "settings/security_properties.h"
+#include "settings/units.h"
+#include "tools/cli/backup/key_file.h"
+#include "tools/cli/common_flags.h"
+#include "tools/cli/console/line_flags.h"
+#include "tools/cli/setting_flags.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kLocationArgument[] = "BACKUP";
+
+// The texts of settings that are parsed once all are known.
+struct WrittenBackup {
+  std::string bootstrap_servers, topics = ".*", exclude, groups = ".*";
+  WrittenSecurity security;
+};
+
+// Refuses "30", which would mean milliseconds: --keep would delete nearly everything, and --scrub read without a pause.
+auto& AddPeriodProperty(PropertyTable& table, const char* name, const char* help, std::chrono::milliseconds& period) {
+  const auto set = [&period](absl::string_view text) -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds parsed, ParseDuration(text));
+    if (parsed.count() != -1 && !HasUnit(text)) return absl::InvalidArgumentError("needs a unit, as in 30d");
+    if (parsed.count() != -1 && parsed < std::chrono::seconds(1))
+      return absl::InvalidArgumentError("must be at least 1s, such as 30d");
+    period = parsed;
+    return absl::OkStatus();
+  };
+  return table.Add({name, {1000, int64_t{1} << 50, -1}}, help, set, [&period] { return FormatRetention(period); })
+      .Number([&period] { return period.count(); }, FormatMilliseconds);
+}
+
+void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
+  AddPeriodProperty(table, "keep.ms",
+                    "delete what no restore point of this time needs, such as 30d; -1, the default: keep everything",
+                    keep)
+      .Flag("--keep")
+      .Variable(VariableUse::kCostsData);
+  table.AddAlias("keep", "keep.ms");
+}
+
+void AddBackupGapProperty(PropertyTable& table, bool& accepts_gaps) {
+  const auto set = [&accepts_gaps](absl::string_view choice) {
+    if (!IsWord(choice, "continue"))
+      return absl::InvalidArgumentError(
+          "is not continue. A backup never stops at a gap; without this option, --until exits with code 5 after one");
+    accepts_gaps = true;
+    return absl::OkStatus();
+  };
+  table
+      .Add("gap.policy",
+           "continue: with --until, exit with code 0 instead of 5 if the source deleted records before they were "
+           "copied. A backup never stops at a gap",
+           set, [&accepts_gaps] { return accepts_gaps ? "continue" : ""; })
+      .Accepts("continue")
+      .Flag("--on-gap");
+}
+
+PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written) {
+  PropertyTable table;
+  BackupConfig& backup = settings.backup;
+  AddBrokersProperty(table, written.bootstrap_servers);
+  table.AddText("to", "s3://BUCKET/PREFIX, or a directory; one for each cluster", settings.location)
+      .Flag("--to")
+      .Flag(kLocationArgument);
+  AddTopicsProperty(table, written.topics).help += " (default: all)";
+  AddExcludeProperty(table, written.exclude);
+  table.AddText("groups", "the consumer groups to restore, as for --topic (default: all)", written.groups)
+      .Holds(ValueKind::kPatterns)
+      .RepeatedFlag("--group");
+  AddRunProperties(table, settings.run);
+  table.Declared("until").help = "caught-up: stop once a new restore point is stored";
+  AddBackupGapProperty(table, backup.accepts_gaps);
+  table.AddDuration({"interval.ms", {100, SettingBounds::kDay}}, "time between two restore points", backup.interval)
+      .Flag("--interval");
+  AddKeepProperty(table, backup.keep);
+  table
+      .AddBool("recopy.compacted",
+               "copy compacted partitions again once in each --keep, so that erased keys leave the backup",
+               backup.recopies_compacted)
+      .Flag("--recopy-compacted");
+  AddPeriodProperty(table, "scrub.ms",
+                    "read and check each kept object once in this time, such as 30d; -1, the default: never",
+                    backup.scrub)
+      .Flag("--scrub");
+  table.AddAlias("scrub", "scrub.ms");
+  table
+      .AddBytes({"spool.bytes", {8 << 20, int64_t{16} << 30}},
+                "memory for records that the store does not have yet; an object takes a sixth of it at most",
+                backup.spool_bytes)
+      .Flag("--spool");
+  AddThreadsProperty(table, backup.threads);
+  AddThrottleProperty(table, backup.bytes_per_second);
+  table
+      .AddBool("only.writer", "promise that no other backup writes there; needed for stores that ignore If-None-Match",
+               backup.is_only_writer)
+      .Flag("--only-writer")
+      .Variable(VariableUse::kCostsData);
+  table.AddBool("recheck", "at the start, read all kept objects, and copy damaged records again", backup.rechecks)
+      .Flag("--recheck");
+  table
+      .AddText("key.file", "file with the key of an encrypted backup; only a new backup can get one", settings.key_file)
+      .Flag("--key-file");
+  table.AddText("s3.endpoint", "URL of a store other than Amazon's; by default AWS_ENDPOINT_URL", settings.s3.endpoint)
+      .Flag("--endpoint")
+      .Flag("--endpoint-url");
+  table.AddText("s3.region", "the bucket's region; by default AWS_REGION, or the profile's", settings.s3.region)
+      .Flag("--region");
+  table.AddText("s3.profile", "profile in ~/.aws with the keys; by default as for AWS's tools", settings.s3.profile)
+      .Flag("--profile");
+  table
+      .AddChoice<std::optional<bool>>(
+          "s3.path.style", "name the bucket in the path, not in the host; auto: with an endpoint, or dots in the name",
+          {{"auto", std::nullopt}, {"true", true}, {"false", false}}, settings.s3.path_style)
+      .Flag("--path-style")
+      .flag_is_switch = true;
+  table.AddText("s3.ca.location", "PEM file of the CAs that sign the store's certificate", settings.s3.ca_file);
+  table.AddText("s3.storage.class", "of the objects with records, such as STANDARD_IA", settings.s3.storage_class)
+      .Flag("--storage-class");
+  table.AddText("s3.encryption", "server-side encryption: AES256, aws:kms or aws:kms:dsse", settings.s3.encryption)
+      .Flag("--sse");
+  table.AddText("s3.kms.key.id", "the key for aws:kms", settings.s3.kms_key_id);
+  AddConnectionProperties(table, backup.client);
+  AddBootstrapTimeoutProperty(table, backup.client.bootstrap_timeout);
+  AddSecurityProperties(table, written.security);
+  return table;
+}
+
+absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
+  if (flags.use == BackupUse::kRead) table.AcceptDoubtfulLimits();
+  if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(flags.config)));
+  SLIP_RETURN_IF_ERROR(ApplyClientFlags(flags.properties, table, "--property"));
+  SLIP_RETURN_IF_ERROR(table.ApplyGivenFlags(flags.given));
+  if (flags.login) SLIP_RETURN_IF_ERROR(ApplyClientOptions(*flags.login, table));
+  return table.ApplyVariables({"", "source."}, [&flags](const std::string& name) {
+    // A prune deletes, so its command line or its file must say where.
+    if (name == "to") return flags.takes_location_variable && flags.use != BackupUse::kPrune;
+    if (name == "keep.ms") return flags.use != BackupUse::kRead;  // for the warning
+    return flags.use == BackupUse::kWrite || name == "key.file" || absl::StartsWith(name, "s3.");
+  });
+}
+
+absl::Status ParseWritten(const PropertyTable& table, WrittenBackup& written, BackupConfig& backup) {
+  absl::StatusOr<SecurityConfig> security = ReadClientSecurity(table, written.security);
+  WipeSecurity(written.security);
+  if (!security.ok()) return security.status();
+  backup.client.security = *std::move(security);
+  if (!written.bootstrap_servers.empty()) {
+    SLIP_ASSIGN_OR_RETURN(backup.bootstrap,
+                          ReadBootstrapServers("", written.bootstrap_servers, table, backup.client.security));
+  }
+  const auto parse = [&](const char* key, const std::string& text, TopicPatterns& patterns) {
+    absl::StatusOr<TopicPatterns> parsed = TopicPatterns::Parse({text});
+    if (parsed.ok()) patterns = *parsed;
+    return table.Blame(key, parsed.status());
+  };
+  TopicPatterns groups;
+  SLIP_RETURN_IF_ERROR(parse("topics", written.topics, backup.topics));
+  SLIP_RETURN_IF_ERROR(parse("groups", written.groups, groups));
+  if (!written.exclude.empty()) SLIP_RETURN_IF_ERROR(parse("topics.exclude", written.exclude, backup.exclude));
+  backup.groups = {written.groups};
+  SLIP_RETURN_IF_ERROR(table.CheckBounds());
+  return table.Locate(backup.client.Validate());
+}
+
+void NoteBucketSettings(const PropertyTable& table, BackupSettings& settings) {
+  const auto is_flag = [](const std::string& place) {
+    return absl::StartsWith(place, "--") || place == kLocationArgument;
+  };
+  for (const SettingInUse& setting : table.SettingsInUse()) {
+    const std::string place = table.PlaceOf(setting.name);
+    if (!absl::StartsWith(setting.name, "s3.") || place.empty() || setting.value.empty()) continue;
+    settings.for_bucket =
+        is_flag(place) && place != "--property" ? place : absl::StrCat(setting.name, " (", place, ")");
+    break;
+  }
+  settings.endpoint_is_for_location =
+      !settings.s3.endpoint.empty() && (is_flag(table.PlaceOf("s3.endpoint")) || !is_flag(table.PlaceOf("to")));
+}
+
+void AddBackupSettingFlags(CLI::App& command, BackupFlags& flags, const std::vector<std::string>& only) {
+  BackupSettings settings;
+  WrittenBackup written;
+  AddSettingFlags(command, BackupProperties(settings, written), flags.given, only);
+}
+
+}  // namespace
+
+void AddStoreFlags(CLI::App& command, BackupFlags& flags) {
+  AddBackupSettingFlags(command, flags, {"--endpoint", "--region", "--profile", "--path-style", "--key-file"});
+}
+
+void AddLocationAndFormat(CLI::App& command, BackupFlags& flags) {
+  AddGivenFlag(command, kLocationArgument, "s3://BUCKET/PREFIX or a directory, as for `backup --to`", flags.given);
+  AddFormatFlag(command, flags.format);
+}
+
+bool NamesLocation(const BackupFlags& flags) { return flags.given.contains(kLocationArgument); }
+
+void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
+  AddLocationAndFormat(command, flags);
+  AddTextFlag(command, "--config", flags.config, "the file of `backup`, for its `to`, key.file and s3.* settings");
+  AddStoreFlags(command, flags);
+}
+
+void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
+  flags.use = BackupUse::kWrite;
+  AddBackupSettingFlags(command, flags, {});
+  AddPropertyAndConfigFlags(command, flags.properties, flags.config,
+                            "file of KEY=VALUE lines; flags win; TLS and SASL settings as for follow");
+}
+
+absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
+  WrittenBackup written;
+  PropertyTable table = BackupProperties(settings, written);
+  SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
+  settings.location = ExpandHome(settings.location);
+  settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
+  settings.key_file = ExpandHome(settings.key_file);
+  if (MayBeKeyItself(settings.key_file)) HideInMessages(settings.key_file, "(hidden)");
+  // As in --key-file "$UNSET", which must not begin a backup in clear text.
+  if (settings.key_file.empty() && !table.PlaceOf("key.file").empty())
+    return table.Blame("key.file", absl::InvalidArgumentError("the name of the key file is empty"));
+  if (table.PlaceOf("spool.bytes").empty()) settings.backup.spool_bytes = FitToMemory(settings.backup.spool_bytes);
+  settings.has_keep = !table.PlaceOf("keep.ms").empty();
+  SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));
+  if (flags.use == BackupUse::kWrite && settings.backup.recopies_compacted && settings.backup.keep.count() < 0)
+    return table.Blame("recopy.compacted", absl::InvalidArgumentError("needs --keep, or the old copies would stay"));
+  NoteBucketSettings(table, settings);
+  settings.notice = table.Warnings();
+  return ParseWritten(table, written, settings.backup);
+}
+
+std::vector<SettingDescription> DescribeBackupSettings() {
+  BackupSettings settings;
+  WrittenBackup written;
+  return BackupProperties(settings, written).Describe();
+}
+
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags) {
+  BackupSettings settings;
+  WrittenBackup written;
+  PropertyTable table = BackupProperties(settings, written);
+  SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
+  std::vector<SettingInUse> list = table.SettingsInUse();
+  if (MayBeKeyItself(ExpandHome(settings.key_file))) {
+    HideInMessages(settings.key_file, "(hidden)");
+    for (SettingInUse& setting : list)
+      if (setting.value == settings.key_file) setting.value = "(hidden)";
+  }
+  SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));
+  SLIP_RETURN_IF_ERROR(ParseWritten(table, written, settings.backup));
+  return list;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,47 @@
+#include "tools/cli/broker/join.h"
+
+#include <string>
+#include <utility>
+
+#include "log/base/status.h"
+#include "tools/cli/broker/broker_run.h"
+#include "tools/cli/common_flags.h"
+#include "tools/cli/output/print.h"
+#include "tools/cli/wipe_freed_memory.h"
+#include "tools/common/exit_code.h"
+#include "tools/kraft/settings/join_settings.h"
+
+namespace slipstream {
+namespace {
+
+const char* ModeName(MemberMode mode) {
+  return mode == MemberMode::kPassive ? "passive" : mode == MemberMode::kStandby ? "standby" : "member";
+}
+
+}  // namespace
+
+void AddJoinFlags(CLI::App& command, JoinFlags& flags) {
+  AddPathFlag(command, "--config", flags.config, "the server.properties of a Kafka broker")->required();
+  AddListFlag(command, "--property", flags.properties, "KEY=VALUE; wins over the file");
+  command
+      .add_option(
+          "--mode", flags.mode,
+          "passive: copy the assigned partitions, outside the ISR; standby: in the ISR, but leave leadership to "
+          "other brokers; member: in the ISR, and lead when elected")
+      ->capture_default_str();
+  AddHttpFlag(command, flags.http);
+}
+
+absl::StatusOr<JoinSettings> ReadBrokerFile(const JoinFlags& flags) {
+  const WipeFreedMemory wipe;
+  return WithExitCode(ReadJoinSettings(flags), ExitCode::kUsage);
+}
+
+absl::Status RunJoin(const JoinFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(JoinSettings settings, ReadBrokerFile(flags));
+  for (const std::string& notice : settings.notices) PrintTrouble(notice);
+  const std::string role = ModeName(settings.member.mode);
+  return BrokerRun(std::move(settings), flags.http, role).Run();
+}
+
+}  // namespace slipstream

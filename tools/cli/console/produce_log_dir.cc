@@ -1,0 +1,317 @@
+#include "tools/cli/console/produce.h"
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "fetcher/topic_patterns.h"
+#include "log/base/status.h"
+#include "log/dir/checkpoint_file.h"
+#include "log/record/compression.h"
+#include "log/record/control_record.h"
+#include "log/record/record.h"
+#include "session/client/cluster_client.h"
+#include "session/client/cluster_id.h"
+#include "session/producer/producer.h"
+#include "settings/paths.h"
+#include "tools/cli/output/json_line.h"
+#include "tools/cli/output/print.h"
+#include "tools/cli/stop_signals.h"
+#include "tools/common/exit_code.h"
+#include "tools/mirror/position/uncopied_records.h"
+#include "tools/verify/log_dir_source.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kSaveInterval{1};
+constexpr std::chrono::milliseconds kStopCheck{100};
+constexpr std::chrono::seconds kDeliveryAfterStop{5};
+constexpr size_t kPlainBytesMax = size_t{1} << 30;  // of one batch
+// The records were accepted once, so the brokers decide what is too large.
+constexpr int32_t kRequestBytesMin = 100 << 20;
+constexpr int64_t kBufferBytesMin = int64_t{2} * kRequestBytesMin;
+
+// Where the transactions of a partition end, by producer.
+class Transactions {
+ public:
+  absl::Status Add(const RecordBatchView& batch) {
+    SLIP_ASSIGN_OR_RETURN(const std::optional<TransactionMarker> marker, ReadTransactionMarker(batch));
+    if (marker) ends_[batch.producer_id()].emplace(batch.base_offset(), marker->type == ControlType::kCommit);
+    return absl::OkStatus();
+  }
+  // nullopt: the log does not have the end of the batch's transaction, at least not yet.
+  std::optional<bool> AreCommitted(const RecordBatchView& batch) const {
+    if (!batch.is_transactional()) return true;
+    const auto producer = ends_.find(batch.producer_id());
+    if (producer == ends_.end()) return std::nullopt;
+    const auto end = producer->second.upper_bound(batch.last_offset());
+    if (end == producer->second.end()) return std::nullopt;
+    return end->second;
+  }
+
+ private:
+  absl::flat_hash_map<int64_t, std::map<Offset, bool>> ends_;  // true: with a commit
+};
+
+// How far the log dir's records are written to one cluster. The producer's thread calls OnResult.
+class Progress {
+ public:
+  Progress(std::filesystem::path path, OffsetCheckpoint before)
+      : path_(std::move(path)), written_to_(std::move(before)) {}
+
+  const std::filesystem::path& path() const { return path_; }
+  Offset WrittenTo(const TopicPartition& partition) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = written_to_.find(partition);
+    return found == written_to_.end() ? Offset{0} : found->second;
+  }
+  void OnResult(const TopicPartition& partition, Offset offset, const absl::Status& result) {
+    const std::lock_guard lock(mutex_);
+    if (!result.ok() && failure_.ok())
+      failure_ = Annotate(result, absl::StrCat(partition.ToString(), ", offset ", offset.value));
+    // What was sent behind a failed record may be written, but then the next run has to write it again.
+    if (!result.ok()) failed_.insert(partition);
+    if (failed_.contains(partition)) return;
+    written_to_[partition] = offset + 1;
+    ++records_;
+  }
+  absl::Status failure() const {
+    const std::lock_guard lock(mutex_);
+    return failure_;
+  }
+  int64_t records() const {
+    const std::lock_guard lock(mutex_);
+    return records_;
+  }
+  absl::Status Save() const {
+    OffsetCheckpoint now;
+    {
+      const std::lock_guard lock(mutex_);
+      now = written_to_;
+    }
+    return WriteOffsetCheckpoint(SystemFileIo(), path_, now);
+  }
+
+ private:
+  const std::filesystem::path path_;
+  mutable std::mutex mutex_;
+  OffsetCheckpoint written_to_;
+  std::set<TopicPartition> failed_;
+  absl::Status failure_;  // the first one
+  int64_t records_ = 0;
+};
+
+// Returns the cluster's partition for one of the log dir.
+TopicPartition InCluster(const TopicPartition& partition, const OtherTopicNames& names) {
+  const auto other = names.find(partition.topic);
+  return other == names.end() ? partition : TopicPartition{other->second, partition.partition};
+}
+
+ProducerRecord CopyOf(const Record& record, const TopicPartition& partition) {
+  const auto text = [](const std::optional<ByteSpan>& bytes) {
+    return bytes ? std::optional<std::string>(AsText(*bytes)) : std::nullopt;
+  };
+  ProducerRecord copy{.topic = partition.topic, .key = text(record.key), .value = text(record.value)};
+  copy.partition = partition.partition;
+  copy.timestamp = record.timestamp;
+  for (RecordHeaders left = record.headers; const std::optional<RecordHeader> header = left.Next();)
+    copy.headers.push_back({std::string(header->key), text(header->value)});
+  return copy;
+}
+
+class LogDirRun {
+ public:
+  LogDirRun(BatchSource& source, std::vector<TopicPartition> partitions, const OtherTopicNames& names,
+            bool skips_open_transactions, Producer& producer, Progress& progress)
+      : source_(source),
+        partitions_(std::move(partitions)),
+        names_(names),
+        skips_open_transactions_(skips_open_transactions),
+        producer_(producer),
+        progress_(progress),
+        signals_(io_, [] {}) {}
+
+  absl::Status Run() {
+    absl::Status ended;
+    for (const TopicPartition& partition : partitions_) {
+      if (!MayGoOn() || !ended.ok()) break;
+      ended = Annotate(SendPartition(partition), partition.ToString());
+    }
+    while (MayGoOn() && !producer_.FlushFor(kStopCheck)) continue;
+    // What is written behind a failed record is written again by the next run.
+    producer_.Close(progress_.failure().ok() ? kDeliveryAfterStop : std::chrono::seconds(0));
+    if (const absl::Status failure = progress_.failure(); !failure.ok()) ended = failure;
+    if (ended.ok() && signals_.stopped()) ended = absl::CancelledError("interrupted");
+    ended.Update(progress_.Save());
+    const std::string written = absl::StrCat(progress_.records(), " records were written");
+    if (!ended.ok()) return Annotate(ended, absl::StrCat(written, "; the same command writes the rest"));
+    if (open_transactions_.empty()) return ended;
+    return absl::UnavailableError(absl::StrCat(
+        written, ": the log dir lacks the end of a transaction, and nothing is written from there on: ",
+        absl::StrJoin(open_transactions_, "; "), "; if records are still copied to the log dir, run this again later; ",
+        "if not, add --skip-open-transactions, which leaves the transaction out and writes the rest"));
+  }
+
+ private:
+  bool MayGoOn() const { return !signals_.stopped() && progress_.failure().ok(); }
+
+  absl::Status SendPartition(const TopicPartition& partition) {
+    Transactions transactions;
+    {
+      SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream, source_.Open(partition));
+      for (;;) {
+        SLIP_ASSIGN_OR_RETURN(const bool found, stream->Next());
+        if (!found) break;
+        if (!stream->crc_valid())
+          return absl::DataLossError(
+              absl::StrCat("the batch at offset ", stream->batch().base_offset().value, " has a wrong CRC"));
+        if (stream->batch().is_control()) SLIP_RETURN_IF_ERROR(transactions.Add(stream->batch()));
+      }
+    }
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream, source_.Open(partition));
+    const Offset start = std::max(stream->start_offset(), progress_.WrittenTo(partition));
+    stream->SkipTo(start);
+    while (MayGoOn()) {
+      SLIP_ASSIGN_OR_RETURN(const bool found, stream->Next());
+      if (!found) break;
+      const RecordBatchView batch = stream->batch();
+      if (batch.is_control() || batch.record_count() == 0) continue;  // compaction leaves empty batches
+      const std::optional<bool> committed = transactions.AreCommitted(batch);
+      if (!committed && skips_open_transactions_) continue;
+      if (!committed) {
+        open_transactions_.push_back(
+            absl::StrCat(partition.ToString(), ", offset ", std::max(start, batch.base_offset()).value));
+        break;
+      }
+      if (!*committed) continue;
+      SLIP_RETURN_IF_ERROR(SendBatch(partition, batch, start));
+      if (std::chrono::steady_clock::now() < save_at_) continue;
+      save_at_ = std::chrono::steady_clock::now() + kSaveInterval;
+      SLIP_RETURN_IF_ERROR(progress_.Save());
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status SendBatch(const TopicPartition& partition, const RecordBatchView& batch, Offset start) {
+    SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, PlainRecords(batch, kPlainBytesMax, storage_));
+    const TopicPartition there = InCluster(partition, names_);
+    RecordCursor cursor(batch, plain);
+    while (cursor.Next()) {
+      const Offset offset = cursor.record().offset;
+      if (offset < start) continue;
+      SLIP_RETURN_IF_ERROR(producer_.Send(CopyOf(cursor.record(), there),
+                                          [this, partition, offset](const absl::StatusOr<RecordMetadata>& result) {
+                                            progress_.OnResult(partition, offset, result.status());
+                                          }));
+    }
+    return cursor.status();
+  }
+
+  BatchSource& source_;
+  const std::vector<TopicPartition> partitions_;
+  const OtherTopicNames& names_;
+  const bool skips_open_transactions_;
+  Producer& producer_;
+  Progress& progress_;
+  std::vector<std::byte> storage_;
+  std::vector<std::string> open_transactions_;  // where partitions have stopped, such as "orders-0, offset 12"
+  std::chrono::steady_clock::time_point save_at_;
+  asio::io_context io_{1};  // for signals_, which posts to it
+  StopSignals signals_;
+};
+
+// Returns the partitions to write. An error names one that the cluster lacks: another one may have no room for its
+// keys.
+absl::StatusOr<std::vector<TopicPartition>> PartitionsToWrite(const BatchSource& source, const std::string& topic,
+                                                              const TopicPatterns& exclude,
+                                                              const OtherTopicNames& names,
+                                                              const ClusterMetadata& cluster) {
+  std::vector<TopicPartition> chosen;
+  for (const TopicPartition& partition : source.partitions()) {
+    SLIP_ASSIGN_OR_RETURN(const bool is_excluded, exclude.Matches(partition.topic));
+    const TopicPartition there = InCluster(partition, names);
+    SLIP_ASSIGN_OR_RETURN(const bool is_excluded_there, exclude.Matches(there.topic));
+    if (is_excluded || is_excluded_there || (!topic.empty() && partition.topic != topic && there.topic != topic))
+      continue;
+    if (!cluster.LeaderOf(there))
+      return absl::NotFoundError(absl::StrCat("the cluster has no partition ", there.ToString(),
+                                              ", or does not show it to this user; nothing was written"));
+    chosen.push_back(partition);
+  }
+  if (chosen.empty() && exclude.size() > 0) return absl::NotFoundError("--exclude leaves no partition to write");
+  if (chosen.empty()) return absl::NotFoundError(absl::StrCat(source.name(), " has no partition of topic ", topic));
+  return chosen;
+}
+
+void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const OtherTopicNames& names,
+                            const Progress& progress, bool json) {
+  for (const TopicPartition& partition : partitions) {
+    const int64_t from = progress.WrittenTo(partition).value;
+    const std::string name = partition.ToString(), there = InCluster(partition, names).ToString();
+    if (json)
+      PrintJsonLine({{"type", "partition"}, {"partition", name}, {"from_offset", from}});
+    else
+      PrintTo(stdout, "{} would be written{} from offset {}\n", name, there == name ? "" : " to " + there, from);
+  }
+}
+
+}  // namespace
+
+absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
+  if (config.transactional_id || !flags.reader_properties.empty())
+    return UsageError("--property and transactional.id are for lines, and not for --from-log-dir");
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, BlameFlag("--exclude", TopicPatterns::Parse(flags.exclude)));
+  config.max_request_size = std::max(config.max_request_size, kRequestBytesMin);
+  config.buffer_memory = std::max(config.buffer_memory, kBufferBytesMin);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> source,
+                        LogDirSource::Open(SystemFileIo(), flags.from_log_dir));
+  asio::io_context io;
+  ClusterClient cluster(io, config.bootstrap, config.client);
+  const absl::StatusOr<std::string> cluster_id = FindClusterId(io, cluster, config.on_trouble);
+  if (!cluster_id.ok()) return CannotStart(cluster_id.status());
+  OtherTopicNames names;
+  for (const std::string& log_dir : SplitPaths(SystemFileIo(), flags.from_log_dir)) {
+    SLIP_ASSIGN_OR_RETURN(OtherTopicNames more,
+                          WithExitCode(ReadTopicNamesIn(*cluster_id, log_dir), ExitCode::kCannotStart));
+    names.merge(more);
+  }
+  SLIP_ASSIGN_OR_RETURN(auto partitions,
+                        WithExitCode(PartitionsToWrite(*source, flags.topic, exclude, names, cluster.metadata()),
+                                     ExitCode::kCannotStart));
+  const std::filesystem::path path = std::filesystem::path(SplitPaths(SystemFileIo(), flags.from_log_dir).front()) /
+                                     absl::StrCat("produced-to-", *cluster_id, "-offset-checkpoint");
+  SLIP_ASSIGN_OR_RETURN(OffsetCheckpoint before,
+                        WithExitCode(ReadOffsetCheckpoint(SystemFileIo(), path), ExitCode::kCannotStart));
+  Progress progress(path, std::move(before));
+  if (flags.dry_run) {
+    PrintPartitionsToWrite(partitions, names, progress, flags.format == "json");
+    return absl::OkStatus();
+  }
+  if (const absl::Status saved = progress.Save(); !saved.ok())
+    return WithExitCode(Annotate(saved, "cannot store the checkpoint"), ExitCode::kCannotStart);
+  SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(std::move(config)), ExitCode::kUsage));
+  LogDirRun run(*source, std::move(partitions), names, flags.skips_open_transactions, *producer, progress);
+  SLIP_RETURN_IF_ERROR(run.Run());
+  const int64_t records = progress.records();
+  if (flags.format == "json")
+    PrintJsonLine({{"type", "end"}, {"records", records}, {"dry_run", false}});
+  else if (records == 0)
+    PrintTo(stdout, "nothing to write: this cluster got all records of {} before; to write them again, remove {}\n",
+            flags.from_log_dir, path.string());
+  else
+    PrintTo(stdout, "{} {} written\n", records, records == 1 ? "record" : "records");
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream

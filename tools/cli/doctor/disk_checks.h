@@ -1,0 +1,21 @@
+// Checks the disk of a log dir.
+#pragma once
+
+#include <filesystem>
+
+#include "log/log_config.h"
+#include "tools/mirror/plan/finding.h"
+
+namespace slipstream {
+
+// Reports the free space of a log dir, which may not exist yet, and how fast it takes records that must be on the disk.
+// Warns if root runs this for a log dir of another user.
+// Writes for about a second, at most 256 MiB, to a file without a name: nothing stays, even after a kill.
+// Less free space than segment.bytes is a warning. `has_ring`: io_uring is available.
+void CheckDisk(const std::filesystem::path& log_dir, const LogConfig& config, bool has_ring,
+               const ReportFinding& report);
+
+// Says how segments are written there. `has_direct`: the file system allows direct writes.
+Finding CheckDiskWrites(const std::filesystem::path& log_dir, WriteMode mode, bool has_direct, bool has_ring);
+
+}  // namespace slipstream

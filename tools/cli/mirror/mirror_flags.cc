@@ -1,0 +1,62 @@
+#include "tools/cli/mirror/mirror_flags.h"
+
+#include "settings/client_settings.h"
+#include "tools/cli/common_flags.h"
+#include "tools/cli/flag_checks.h"
+#include "tools/cli/setting_flags.h"
+#include "tools/mirror/mirror_config.h"
+#include "tools/mirror/settings/flow_properties.h"
+
+namespace slipstream {
+
+void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
+  AddPathFlag(command, "--target-config", flags.target_config, "the file that the link was started with")->required();
+  CLI::Option* const without_source =
+      command.add_flag("--without-source", flags.without_source,
+                       "the source is lost: promote what was copied, without waiting for more");
+  AddListFlag(command, "--topic", flags.topics,
+              "promote only these topics, written as for mirror --topic, while the link continues for the others; "
+              "may be repeated")
+      ->excludes(without_source)
+      ->check(NotEmpty());
+  AddListFlag(command, "--excuse", flags.excused,
+              "promote although the audit does not prove this item: topic:NAME, settings:TOPIC, "
+              "partition:TOPIC-NUMBER, group:NAME or schemas:SUBJECT; may be repeated");
+  command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
+}
+
+void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
+  command
+      .add_option("--mode", flags.mode,
+                  "produce: write to the target as a producer; link: join the target as a broker, and copy with the "
+                  "source's offsets and transactions")
+      ->transform(OneOf({"produce", "link"}))
+      ->capture_default_str();
+  CLI::Option* config = AddPathFlag(
+      command, "--config", flags.config,
+      "file with the settings of MirrorMaker 2 (clusters, A->B.enabled, A->B.topics, ...); several flows run "
+      "at once; read again at SIGHUP");
+  command.add_flag(
+      "--failback", flags.failback,
+      "with --mode link: copy in the other direction after `promote`; the link continues topics that the target still "
+      "has");
+  AddTextFlag(command, "--source", flags.source, "HOST:PORT of one or more brokers to copy from, separated by commas")
+      ->excludes(config);
+  AddTextFlag(command, "--target", flags.target, "HOST:PORT of one or more brokers to copy to, separated by commas")
+      ->excludes(config);
+  AddPathFlag(command, "--source-config", flags.source_config,
+              "file that says how to connect to the source: security.protocol, ssl.*, sasl.*")
+      ->excludes(config);
+  AddPathFlag(command, "--target-config", flags.target_config,
+              "file that says how to connect to the target; with --mode link the server.properties of the broker "
+              "that this process becomes there")
+      ->excludes(config);
+  AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters)->excludes(config);
+  flags.reader = VariableReader::kRun;
+  WrittenFlow flow;
+  MirrorConfig defaults;
+  RunOptions run;
+  AddSettingFlags(command, MirrorOptions(flow, defaults, run), flags.given);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,53 @@
+// The lines on stderr, and the flags --log-format, --log-level and --quiet, which change them.
+#pragma once
+
+#include <absl/strings/string_view.h>
+
+#include <CLI/App.hpp>
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "log/base/topic_partition.h"
+#include "tools/cli/output/output_thread.h"
+
+namespace slipstream {
+
+enum class LogLevel { kDebug, kInfo, kWarning, kError };
+
+enum class LogFormat {
+  kPlain,     // "slipstream: orders-0: ..."
+  kText,      // "2026-01-31T12:00:00.000Z WARNING [orders-0] orders-0: ..."
+  kJson,      // an object with the same parts
+  kJournald,  // "<4>orders-0: ...", from which journald takes the level
+};
+
+struct LogLine {
+  absl::string_view text;
+  LogLevel level = LogLevel::kWarning;
+  std::vector<TopicPartition> partitions = {};  // that it is about
+};
+
+// Returns the line with its end.
+std::string FormatLogLine(const LogLine& line, LogFormat format, std::chrono::system_clock::time_point now);
+// Prints it on stderr in the format that the flags have chosen. Any thread.
+void PrintLogLine(const LogLine& line, Importance importance = Importance::kProgress);
+
+struct LogFlags {
+  std::string format;  // "": kPlain
+  bool quiet = false;
+};
+
+void AddLogFlags(CLI::App& command, LogFlags& flags);
+// Call it before there are other threads. `quiet` closes stdout.
+void ApplyLogFlags(const LogFlags& flags);
+
+// Gives --log-level to `command` and to each subcommand that lacks it.
+void AddLogLevelFlags(CLI::App& command);
+// Returns the value of the last --log-level of a parsed command line; "": there is none.
+std::string GivenLogLevel(const CLI::App& command);
+// Turns the debug lines on if `level` is "debug".
+void ApplyLogLevel(const std::string& level);
+
+}  // namespace slipstream

@@ -1,0 +1,29 @@
+// Prints a step before a move on stdout, alike for `verify` and `doctor`.
+#pragma once
+
+#include <cstdio>
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "audit/move_step.h"
+#include "settings/printable.h"
+#include "tools/cli/output/json_line.h"
+#include "tools/cli/output/print.h"
+
+namespace slipstream {
+
+// `flow`: of a mirror's file, such as "east->west".
+inline void PrintMoveStep(const MoveStep& step, bool json, const std::string& flow = "") {
+  if (json) {
+    nlohmann::json line = {
+        {"type", "todo"},           {"cause", step.cause},   {"text", step.text},    {"commands", step.commands},
+        {"manual", step.is_manual}, {"topics", step.topics}, {"groups", step.groups}};
+    if (!flow.empty()) line["flow"] = flow;
+    PrintJsonLine(line);
+    return;
+  }
+  PrintTo(stdout, "to do    {}\n", Printable(flow.empty() ? step.text : flow + ": " + step.text));
+  for (const std::string& command : step.commands) PrintTo(stdout, "       $ {}\n", Printable(command));
+}
+
+}  // namespace slipstream

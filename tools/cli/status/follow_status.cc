@@ -1,0 +1,112 @@
+#include "tools/cli/status/follow_status.h"
+
+#include "tools/cli/status/lag_estimate.h"
+
+namespace slipstream {
+namespace {
+
+NoticeSeverity SeverityOf(PartitionState state) {
+  switch (state) {
+    case PartitionState::kStoppedByGap:
+    case PartitionState::kFailed:
+    case PartitionState::kOffline: return NoticeSeverity::kError;
+    case PartitionState::kAwaitingLeader:
+    case PartitionState::kDelayed: return NoticeSeverity::kWarning;
+    case PartitionState::kThrottled:
+    case PartitionState::kFetching: return NoticeSeverity::kInfo;
+  }
+  return NoticeSeverity::kInfo;
+}
+
+}  // namespace
+
+PartitionStatus StatusOf(const PartitionSnapshot& partition) {
+  PartitionStatus shown{.partition = partition.partition,
+                        .state = NameOf(partition.state),
+                        .severity = SeverityOf(partition.state),
+                        .log_start_offset = partition.log_start_offset.value,
+                        .log_end_offset = partition.log_end_offset.value,
+                        .lag = partition.lag};
+  shown.awaits_leader = shown.severity == NoticeSeverity::kWarning ? 1 : 0;
+  shown.keys_in_doubt = partition.keys_in_doubt;
+  shown.reason_trouble = TroubleOf(partition);
+  if (partition.leader) shown.leader = partition.leader->value;
+  if (partition.high_watermark) shown.high_watermark = partition.high_watermark->value;
+  return shown;
+}
+
+void FollowStatus::Note(const FollowNotice& notice) {
+  for (const TopicPartition& partition : notice.partitions) {
+    if (notice.ends_trouble)
+      reasons_.erase(partition);
+    else if (notice.severity != NoticeSeverity::kInfo)
+      reasons_[partition] = notice.cause.empty() ? notice.text : notice.cause;
+  }
+}
+
+void FollowStatus::NoteStates(const std::vector<PartitionSnapshot>& partitions,
+                              std::chrono::system_clock::time_point now) {
+  for (const PartitionSnapshot& partition : partitions) {
+    const auto [seen, is_new] = seen_.try_emplace(partition.partition, Seen{partition.state, now, {}});
+    if (!is_new && seen->second.state != partition.state) seen->second = {partition.state, now, seen->second.had_all};
+    if (partition.lag == 0 && IsBeingCopied(partition.state)) seen->second.had_all = now;
+  }
+  if (seen_.size() <= partitions.size()) return;
+  // Forgets the partitions that are not followed any more.
+  absl::flat_hash_map<TopicPartition, Seen> followed;
+  for (const PartitionSnapshot& partition : partitions) followed.insert(*seen_.find(partition.partition));
+  seen_ = std::move(followed);
+}
+
+RunStatus FollowStatus::Summary() const {
+  const FollowSnapshot now = follower_.Snapshot();
+  RunStatus status{.command = "follow",
+                   .started = started_,
+                   .bytes = now.bytes,
+                   .records = now.records,
+                   .counts = {.partitions = now.partitions,
+                              .caught_up = now.caught_up,
+                              .failed = now.failed,
+                              .lag = now.lag,
+                              .lag_unknown = now.lag_unknown},
+                   .follow = FollowFigures{.awaiting_leader = now.awaiting_leader,
+                                           .delayed = now.delayed,
+                                           .moving = now.moving,
+                                           .truncations = now.truncations,
+                                           .truncated_offsets = now.truncated_offsets}};
+  if (audits_ != nullptr) status.audits = {AuditStatus::Of(*audits_)};
+  return status;
+}
+
+RunStatus FollowStatus::Status() {
+  const auto now = std::chrono::system_clock::now();
+  const FollowMetrics metrics = follower_.Metrics();
+  RunStatus status = Summary();
+  status.clusters = {clusters_};
+  status.gauges = {
+      {"kafka_server_replicafetchermanager_maxlag", static_cast<double>(metrics.fetchers.max_lag)},
+      {"kafka_server_replicafetchermanager_minfetchrate", metrics.fetchers.min_fetch_rate},
+      {"kafka_server_replicafetchermanager_failedpartitionscount",
+       static_cast<double>(metrics.fetchers.failed_partitions)},
+      {"kafka_server_replicafetchermanager_deadthreadcount", static_cast<double>(metrics.fetchers.dead_threads)}};
+  const std::vector<PartitionSnapshot> partitions = follower_.PartitionSnapshots();
+  NoteStates(partitions, now);
+  // Of single partitions it is not known what was copied.
+  const CopiedPart copied{.bytes = status.bytes, .records = status.records};
+  status.partitions.reserve(partitions.size());
+  for (const PartitionSnapshot& partition : partitions) {
+    const Seen& seen = seen_.at(partition.partition);
+    PartitionStatus& shown = status.partitions.emplace_back(StatusOf(partition));
+    if (partition.lag) {
+      shown.lag_bytes = EstimateLagBytes(*partition.lag, copied);
+      shown.lag_seconds = EstimateLagSeconds(*partition.lag, copied, seen.had_all, now);
+    }
+    if (const auto reason = reasons_.find(partition.partition);
+        reason != reasons_.end() && !IsBeingCopied(partition.state))
+      shown.reason = reason->second;
+    shown.since = seen.since;
+  }
+  return status;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,197 @@
+#include "tools/cli/status/link_status.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "tools/cli/output/json_line.h"
+#include "tools/cli/status/lag_estimate.h"
+#include "tools/cli/status/mirror_status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kSilenceMax{30};
+
+using TimePoint = std::chrono::system_clock::time_point;
+
+// `last`: when the source responded for the last time, or when the link began to ask it. `known`: what is known since.
+void AddSilence(TimePoint last, TimePoint now, const std::string& known, PartitionStatus& status) {
+  if (now - last <= kSilenceMax) return;
+  status.severity = NoticeSeverity::kError;
+  status.reason = absl::StrCat("the source has not responded since ", JsonTime(last), known,
+                               status.reason.empty() ? "" : "; ", status.reason);
+  if (status.reason_trouble != TroubleKind::kOtherCluster) status.known_trouble = TroubleKind::kSourceSilent;
+  status.since = last;
+  status.awaits_leader = 1;
+  status.lag = status.lag_bytes = std::nullopt;
+  status.lag_seconds = std::nullopt;
+}
+
+bool FailsBySilence(const LinkedPartition& linked, TimePoint listening_since, TimePoint now) {
+  return !linked.copy.needs_help() && linked.copy.is_copied_here() &&
+         now - linked.heard_at.value_or(listening_since) > kSilenceMax;
+}
+
+// Corrects counts that know only the link's own log.
+void CountReplicaLag(const MirroredPartition& copy, const ReplicaLag& replicas, CopyCounts& counts) {
+  if (replicas.offsets == 0) return;
+  if (copy.has_everything()) --counts.caught_up;
+  if (!copy.knows_lag()) return;
+
+  if (replicas.offsets) {
+    counts.lag += *replicas.offsets;
+  } else {
+    counts.lag -= copy.lag();
+    ++counts.lag_unknown;
+  }
+}
+
+}  // namespace
+
+void AddReplicaLag(const ReplicaLag& replicas, PartitionStatus& status) {
+  status.replica_lag = replicas.offsets;
+  if (replicas.offsets == 0 || !status.lag) return;
+  if (!replicas.offsets) {
+    status.lag = status.lag_bytes = std::nullopt;
+    status.lag_seconds = std::nullopt;
+    return;
+  }
+
+  *status.lag += *replicas.offsets;
+  status.lag_bytes =
+      EstimateLagBytes(*status.lag, {.bytes = status.bytes.value_or(0), .records = status.records.value_or(0)});
+  status.lag_seconds =
+      status.lag_seconds && replicas.seconds ? std::max(status.lag_seconds, replicas.seconds) : std::nullopt;
+}
+
+void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, TimePoint now, PartitionStatus& status) {
+  const PartitionStatus of_copy = StatusOf(linked.copy, now);
+  status.awaits_leader = of_copy.awaits_leader;
+  status.source_offset = of_copy.source_offset;
+  status.high_watermark = of_copy.high_watermark;
+  status.lag = of_copy.lag;
+  status.lag_bytes = of_copy.lag_bytes;
+  status.lag_seconds = of_copy.lag_seconds;
+  status.bytes = of_copy.bytes;
+  status.records = of_copy.records;
+  status.latency_seconds = of_copy.latency_seconds;
+  if (status.severity == NoticeSeverity::kError) return;  // its own log has failed
+  status.severity = of_copy.severity;
+  status.reason = of_copy.reason;
+  status.reason_code = of_copy.reason_code;
+  status.reason_trouble = of_copy.reason_trouble;
+  status.since = of_copy.since;
+  if (linked.copy.needs_help() || !linked.copy.is_copied_here()) {
+    status.state = of_copy.state;
+    return;
+  }
+  const std::string known =
+      linked.heard_end ? absl::StrCat(", when the target lacked ", linked.lag_when_heard(), " records") : "";
+  AddSilence(linked.heard_at.value_or(listening_since), now, known, status);
+}
+
+std::vector<PartitionStatus> StatusOfPromoted(const LinkedTopics& linked,
+                                              const std::map<TopicPartition, PromotedWatch::Written>& written) {
+  std::vector<PartitionStatus> all;
+  for (const auto& [name, topic] : linked.promoted()) {
+    const bool is_complete = linked.StateOf(name) == LinkState::kPromoted;
+    for (int32_t number = 0; static_cast<size_t>(number) < topic.ends.size(); ++number)
+      if (!written.contains({name, number}))
+        all.push_back({.partition = {name, number},
+                       .state = is_complete ? "promoted" : "promoting",
+                       .reason = is_complete ? "" : "if promote --topic was interrupted, run it again",
+                       .source_offset = topic.ends[static_cast<size_t>(number)].value,
+                       .lag = 0});
+  }
+  for (const auto& [name, records] : written) {
+    const auto topic = linked.promoted().find(name.topic);
+    if (topic == linked.promoted().end()) continue;
+    const std::vector<Offset>& ends = topic->second.ends;
+    const auto index = static_cast<size_t>(name.partition);
+    all.push_back({.partition = name,
+                   .state = linked.StateOf(name.topic) == LinkState::kPromoted ? "promoted" : "promoting",
+                   .severity = NoticeSeverity::kError,
+                   .reason = records.Describe(),
+                   .since = records.since,
+                   .source_offset = index < ends.size() ? ends[index].value : 0,
+                   .lag = records.offsets,
+                   .known_trouble = TroubleKind::kWrittenAfterPromote});
+  }
+  return all;
+}
+
+RunStatus LinkStatus::Summary() const {
+  const MirrorTotals totals = link_.Totals();
+  RunStatus status{.command = "lead",
+                   .started = started_,
+                   .bytes = totals.bytes,
+                   .records = totals.records,
+                   .counts = CopyCountsOf(totals)};
+  const TimePoint now = std::chrono::system_clock::now();
+  for (const auto& [name, copy] : link_.partitions())
+    status.counts.failed += FailsBySilence(*copy, started_, now) && link_.IsCopying(copy->copy.target.topic) ? 1 : 0;
+  status.counts.failed += link_.promoted_watch().written().size();
+  status.audits = {AuditStatus::Of(link_.audits())};
+
+  int64_t replica_lag = 0;
+  for (const auto& [name, partition] : link_.partitions()) {
+    const ReplicaLag lag = replicas_.LagOf(*partition);
+    CountReplicaLag(partition->copy, lag, status.counts);
+    replica_lag += lag.offsets.value_or(0);
+  }
+  status.replica_lag = replica_lag;
+  return status;
+}
+
+RunStatus LinkStatus::Status() {
+  const TimePoint now = std::chrono::system_clock::now();
+  RunStatus status = Summary();
+  status.partitions = leader_.Status().partitions;
+  status.clusters = {clusters_};
+  for (const auto& [id, broker] : replicas_.brokers())
+    status.target_brokers.push_back({id.value, broker.facts.is_alive, broker.lag, broker.advice});
+  std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
+  for (const auto& [name, partition] : link_.partitions())
+    if (partition->copy.name_refusal.ok()) copies.emplace(partition->copy.target, partition.get());
+  for (const auto& [name, copy] : copies) status.source_topics.try_emplace(name.topic, copy->copy.source.topic);
+  for (PartitionStatus& shown : status.partitions) {
+    if (link_.IsLinked(shown.partition.topic)) shown.high_watermark = std::nullopt;  // a copy shows the source's
+    if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
+      // During a cut-over nothing is copied, and the source is not asked.
+      if (link_.IsCopying(shown.partition.topic) || !link_.IsLinked(shown.partition.topic))
+        AddSourceStatus(*copy->second, status.started, now, shown);
+      AddReplicaLag(replicas_.LagOf(*copy->second), shown);
+      shown.keys_in_doubt = link_.tombstones().IsInDoubt(copy->second->copy.source);
+      copies.erase(copy);
+    } else if (!link_.IsLinked(shown.partition.topic)) {
+      shown.lag = 0;  // no copy: another broker is about to get it
+    } else if (!link_.has_source()) {
+      AddSilence(status.started, now, "", shown);
+    } else {
+      shown.severity = NoticeSeverity::kWarning;
+      shown.reason = "not copied: the source does not have this partition, or the link leaves it out";
+      shown.known_trouble = TroubleKind::kLeftOut;
+    }
+  }
+  // Another broker leads them: they were given back, or this broker is about to take the lead.
+  for (const auto& [name, copy] : copies) {
+    PartitionStatus shown = StatusOf(copy->copy, now);
+    shown.partition = name;
+    shown.target = std::nullopt;
+    status.partitions.push_back(std::move(shown));
+  }
+  std::erase_if(status.partitions,
+                [this](const PartitionStatus& shown) { return link_.linked().IsPromoted(shown.partition.topic); });
+  std::ranges::move(StatusOfPromoted(link_.linked(), link_.promoted_watch().written()),
+                    std::back_inserter(status.partitions));
+  for (const auto& [name, partition] : link_.partitions())
+    if (!partition->copy.name_refusal.ok()) status.partitions.push_back(StatusOf(partition->copy, now));
+  std::ranges::sort(status.partitions, {}, &PartitionStatus::partition);
+  return status;
+}
+
+}  // namespace slipstream

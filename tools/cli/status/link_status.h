@@ -1,0 +1,44 @@
+// The status of a running `mirror --mode link`.
+#pragma once
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "tools/cli/status/lead_status.h"
+#include "tools/cli/status/run_status.h"
+#include "tools/link/link.h"
+#include "tools/link/replicas/replica_watch.h"
+
+namespace slipstream {
+
+// Adds to a partition that the link leads how it stands with the source. `listening_since`: when the link was started.
+// A source that has been silent for 30 s is an error.
+void AddSourceStatus(const LinkedPartition& copy, std::chrono::system_clock::time_point listening_since,
+                     std::chrono::system_clock::time_point now, PartitionStatus& status);
+
+// Adds the lag of the target's brokers to the link's own, which AddSourceStatus has set.
+void AddReplicaLag(const ReplicaLag& replicas, PartitionStatus& status);
+
+// Returns the partitions of the topics that `promote --topic` has handed over, or has begun to.
+std::vector<PartitionStatus> StatusOfPromoted(const LinkedTopics& linked,
+                                              const std::map<TopicPartition, PromotedWatch::Written>& written);
+
+class LinkStatus final : public StatusSource {
+ public:
+  // `topics`, which `broker` leads, `link` and `replicas` outlive this.
+  LinkStatus(CopiedClusters clusters, const TopicCatalog& topics, BrokerId broker, const Link& link,
+             const ReplicaWatch& replicas)
+      : clusters_(std::move(clusters)), leader_(topics, broker), link_(link), replicas_(replicas) {}
+
+  RunStatus Status() override;
+  RunStatus Summary() const override;
+
+ private:
+  const CopiedClusters clusters_;
+  LeadStatus leader_;
+  const Link& link_;
+  const ReplicaWatch& replicas_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,33 @@
+// The status of running mirrors.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/cli/status/run_status.h"
+#include "tools/cli/time_limit.h"
+#include "tools/mirror/mirror.h"
+
+namespace slipstream {
+
+PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system_clock::time_point now);
+CopyCounts CopyCountsOf(const MirrorTotals& totals);
+
+// One process may run a mirror for each of several flows.
+class MirrorStatus final : public StatusSource {
+ public:
+  // The mirror outlives this.
+  void Add(CopiedClusters clusters, Mirror& mirror) { mirrors_.emplace_back(std::move(clusters), &mirror); }
+
+  RunStatus Status() override;
+  RunStatus Summary() const override;
+  absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) override;
+  // Returns the partitions that still lack records which the source had at the start.
+  std::vector<LaggingPartition> Lagging() const;
+
+ private:
+  std::vector<std::pair<CopiedClusters, Mirror*>> mirrors_;
+};
+
+}  // namespace slipstream

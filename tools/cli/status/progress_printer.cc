@@ -1,0 +1,183 @@
+#include "tools/cli/status/progress_printer.h"
+
+#include <absl/strings/str_cat.h>
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <set>
+#include <utility>
+
+#include "settings/printable.h"
+#include "settings/time/point_in_time.h"
+#include "tools/cli/output/amounts.h"
+#include "tools/cli/output/copy_figures.h"
+#include "tools/cli/output/json_line.h"
+#include "tools/cli/output/log_lines.h"
+#include "tools/cli/output/metrics_json.h"
+#include "tools/cli/output/print.h"
+#include "tools/cli/systemd.h"
+
+namespace slipstream {
+namespace {
+
+std::string NewestRestorePointText(const BackupFigures& backup) {
+  if (!backup.newest_restore_point) return "none yet";
+  const auto since_1970 = backup.newest_restore_point->time_since_epoch();
+  return FormatPointInTime(Timestamp{std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count()});
+}
+
+// Returns text such as ", 2 await their leader", or "" if all partitions are being copied.
+std::string HeldUpText(const RunStatus& status) {
+  const size_t failed = status.counts.failed;
+  if (!status.follow) return failed > 0 ? fmt::format(", {} failed", failed) : "";
+  const FollowFigures& follow = *status.follow;
+  std::string text;
+  if (follow.moving > 0) text += fmt::format(", {} moving to another log dir", follow.moving);
+  if (follow.awaiting_leader > 0)
+    text += ", " + CountedAtTerminal(follow.awaiting_leader, "awaits its leader", "await their leader");
+  if (follow.delayed + failed > 0) text += fmt::format(", {} delayed, {} failed", follow.delayed, failed);
+  return text;
+}
+
+// Returns text such as ", audit: incomplete", or "" if the audits have no trouble.
+std::string AuditTroublesText(const RunStatus& status) {
+  std::set<TroubleKind> kinds;
+  for (const AuditStatus& audit : status.audits)
+    for (const AuditItem& item : audit.troubles) kinds.insert(item.trouble());
+  std::string text;
+  for (const TroubleKind kind : kinds) absl::StrAppend(&text, text.empty() ? ", audit: " : " and ", NameOf(kind));
+  return text;
+}
+
+// Returns the progress line after the rates: "1/2 partitions caught up, lag 500, ETA 3 s".
+std::string CountsText(const RunStatus& status, std::optional<double> eta_seconds) {
+  const CopyCounts& counts = status.counts;
+  const int64_t replica_lag = status.replica_lag.value_or(0);
+  const std::string at_target =
+      replica_lag > 0 ? fmt::format(" ({} at the target's brokers)", HumanLag(replica_lag, 0)) : "";
+  const std::string lag = absl::StrCat(", lag ", HumanLag(counts.lag, counts.lag_unknown), at_target,
+                                       EtaSuffix(eta_seconds), HeldUpText(status), AuditTroublesText(status));
+  // A backup does not say "caught up": fetched records are safe only once a restore point has them.
+  if (status.backup)
+    return absl::StrCat(PartitionsAtTerminal(counts.partitions), lag, ", newest restore point ",
+                        NewestRestorePointText(*status.backup));
+  return absl::StrCat(counts.caught_up, "/", counts.partitions, " partitions caught up", lag);
+}
+
+// Puts the rates before `counts` and the limit after them, as far as they fit into `width`.
+std::string FitProgressLine(const CopyRates::PerSecond& rates, const std::string& counts, const std::string& limit,
+                            std::optional<size_t> width) {
+  const std::string bytes = HumanBytes(rates.bytes) + "/s, ";
+  const std::string both = fmt::format("{}{:.0f} records/s, ", bytes, rates.records);
+  for (const std::string& line :
+       {absl::StrCat(both, counts, limit), absl::StrCat(bytes, counts, limit), both + counts, bytes + counts})
+    if (!width || line.size() <= *width) return line;
+  return counts;
+}
+
+// Adds the fields that the lines `progress` and `end` share.
+void AddTotalFields(const RunStatus& status, nlohmann::json& line) {
+  line["bytes"] = status.bytes;
+  line["records"] = status.records;
+  line["partitions"] = status.counts.partitions;
+  line["caught_up"] = status.counts.caught_up;
+  line["failed"] = status.counts.failed;
+  if (status.counts.elsewhere > 0) line["partitions_elsewhere"] = status.counts.elsewhere;
+  if (!status.backup) return;
+  const auto& newest = status.backup->newest_restore_point;
+  line["newest_moment"] = newest ? nlohmann::json(JsonTime(*newest)) : nlohmann::json();
+}
+
+void AddProgressFields(const RunStatus& status, const CopyRates::PerSecond& rates, std::optional<double> eta_seconds,
+                       nlohmann::json& line) {
+  line["type"] = "progress";
+  AddTotalFields(status, line);
+  line["bytes_per_second"] = rates.bytes;
+  line["records_per_second"] = rates.records;
+  line["lag"] = LagToJson(status.counts.lag, status.counts.lag_unknown);
+  line["lag_unknown"] = status.counts.lag_unknown;
+  if (status.replica_lag) line["replica_lag"] = *status.replica_lag;
+  line["eta_seconds"] = eta_seconds ? nlohmann::json(*eta_seconds) : nlohmann::json();
+  if (status.backup) line["spool_bytes"] = status.backup->spool_bytes;
+  if (!status.follow) return;
+  line["awaiting_leader"] = status.follow->awaiting_leader;
+  line["delayed"] = status.follow->delayed;
+  line["moving"] = status.follow->moving;
+}
+
+LogLevel LevelOf(NoticeSeverity severity) {
+  switch (severity) {
+    case NoticeSeverity::kInfo: return LogLevel::kInfo;
+    case NoticeSeverity::kWarning: return LogLevel::kWarning;
+    case NoticeSeverity::kError: return LogLevel::kError;
+  }
+  return LogLevel::kInfo;
+}
+
+}  // namespace
+
+void PrintNoticeLine(const FollowNotice& notice) {
+  PrintLogLine({.text = notice.text, .level = LevelOf(notice.severity), .partitions = notice.partitions});
+}
+
+void ProgressPrinter::Print(const RunStatus& status, nlohmann::json details) {
+  const CopyRates::PerSecond rates = rates_.Next(status.bytes, status.records, status.counts.lag > 0);
+  const std::optional<CopyLimit> limit = limits_.Look(status.MayBeBehind());
+  eta_.Add(status.RecordsAtTarget(), std::chrono::steady_clock::now());
+  const std::optional<double> eta_seconds = eta_.SecondsFor(status.counts.lag);
+  if (json_) {
+    AddProgressFields(status, rates, eta_seconds, details);
+    if (limit) details["limited_by"] = std::string(NameOf(limit->what.cause));
+    PrintJsonLine(std::move(details), Importance::kProgress);
+    std::fflush(stdout);
+    return;
+  }
+  // A mirror or link without partitions still looks for its clusters and their topics.
+  if (status.counts.partitions == 0 && !status.follow && !status.backup) return;
+  const std::string line = FitProgressLine(rates, CountsText(status, eta_seconds), LimitSuffix(limit), LiveLineWidth());
+  PrintProgressLine(line);
+  TellSystemd("STATUS=" + line);
+}
+
+void ProgressPrinter::Notice(const FollowNotice& notice) const {
+  const bool trouble = notice.severity != NoticeSeverity::kInfo || notice.ends_trouble ||
+                       notice.kind == NoticeKind::kLeader || notice.kind == NoticeKind::kPartition ||
+                       notice.kind == NoticeKind::kLogDir ||
+                       (notice.kind == NoticeKind::kSettings && IsSystemdService());  // its stdout goes nowhere
+  if (json_)
+    PrintJsonLine(ToJson(notice), Importance::kProgress);
+  else if (!trouble)
+    PrintText(stdout, Printable(notice.text) + "\n", Importance::kProgress);
+  std::fflush(stdout);
+  if (trouble) PrintNoticeLine(notice);
+}
+
+void ProgressPrinter::Finish(const RunStatus& status, absl::string_view outcome) const {
+  const CopyTotals totals{status.bytes, status.records, status.counts.partitions, rates_.seconds(), CpuSeconds()};
+  if (json_) {
+    nlohmann::json line = {{"type", "end"},
+                           {"outcome", std::string(outcome)},
+                           {"seconds", totals.seconds},
+                           {"cpu_seconds", totals.cpu_seconds}};
+    AddTotalFields(status, line);
+    if (status.follow) {
+      line["truncations"] = status.follow->truncations;
+      line["truncated_offsets"] = status.follow->truncated_offsets;
+    }
+    PrintJsonLine(std::move(line));
+  } else {
+    if (status.backup && status.backup->newest_restore_point)
+      PrintTo(stdout, "newest restore point: {}\n", NewestRestorePointText(*status.backup));
+    std::string line = DescribeTotals(outcome, totals);
+    if (status.follow)
+      absl::StrAppend(&line, ", ", CountedAtTerminal(status.follow->truncated_offsets, "offset", "offsets"),
+                      " truncated");
+    if (const CopyCounts& counts = status.counts; counts.elsewhere > 0)
+      absl::StrAppend(&line, "; a share of ", counts.partitions, " of ", counts.partitions + counts.elsewhere,
+                      " partitions: other mirrors copy the rest, and verify --complete checks all");
+    PrintTo(stdout, "{}\n", line);
+  }
+  std::fflush(stdout);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,39 @@
+// What `follow`, `mirror`, a link and `backup` print while they run: progress, events and the totals, as text or JSON.
+#pragma once
+
+#include <absl/strings/string_view.h>
+
+#include <nlohmann/json.hpp>
+
+#include "fetcher/follow_notice.h"
+#include "tools/cli/output/copy_figures.h"
+#include "tools/cli/output/eta.h"
+#include "tools/cli/status/limit_watch.h"
+#include "tools/cli/status/run_status.h"
+
+namespace slipstream {
+
+void PrintNoticeLine(const FollowNotice& notice);  // on stderr
+
+// Reads only the part of a status that StatusSource::Summary returns. Used on one thread.
+class ProgressPrinter {
+ public:
+  explicit ProgressPrinter(bool json) : json_(json) {}
+
+  // Prints a line of progress, and sends its text to systemd. A JSON line also gets the fields of `details`.
+  void Print(const RunStatus& status, nlohmann::json details = {});
+  // Prints an event as a line of its own. Trouble goes to stderr, and so does its end.
+  void Notice(const FollowNotice& notice) const;
+  // Prints the totals. `outcome` is "caught up", "stopped" or "failed".
+  void Finish(const RunStatus& status, absl::string_view outcome) const;
+
+  bool prints_json() const { return json_; }
+
+ private:
+  const bool json_;
+  CopyRates rates_;
+  EtaEstimator eta_;
+  LimitWatch limits_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,13 @@
+// The JSON of GET /status.
+#pragma once
+
+#include <string>
+
+#include "tools/cli/status/run_status.h"
+
+namespace slipstream {
+
+// One object, with the words of docs/reference/json.md. What is unknown is left out.
+std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_point now);
+
+}  // namespace slipstream

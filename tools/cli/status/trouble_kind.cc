@@ -1,0 +1,84 @@
+#include "tools/cli/status/diagnosis.h"
+
+namespace slipstream {
+
+TroubleText DescribeTrouble(TroubleKind kind) {
+  switch (kind) {
+    case TroubleKind::kAuthentication:
+      return {"A broker and this client do not accept each other's credentials.",
+              "Correct the password, token or certificate."};
+    case TroubleKind::kDamagedRecords:
+      return {"The leader keeps sending a damaged record batch.",
+              "Move the leadership to a replica whose log is intact."};
+    case TroubleKind::kDiskFull: return {"The disk of a log dir is full.", "Make room, and copying resumes."};
+    case TroubleKind::kDiverged:
+      return {"The target has records that the source lacks.",
+              "Check that source and target are not swapped, then see the troubleshooting page."};
+    case TroubleKind::kFailed:
+      return {"An error has stopped the partition.", "Look up its reason on the troubleshooting page."};
+    case TroubleKind::kGap:
+      return {"The source deleted or lost records that the copy needs.",
+              "To continue without them, use --on-gap continue, or gap.policy=continue in the file."};
+    case TroubleKind::kIncomplete:
+      return {"An audit has found records, offsets or settings that are missing, doubled or different in the copy.",
+              "Read its cause in the status, and do not move applications before it is gone."};
+    case TroubleKind::kKeepsLess:
+      return {"The copy has a setting that deletes records which the source keeps.",
+              "Change it at the target, or give the topic its own mirror with that value as --topic-config."};
+    case TroubleKind::kLeftOut:
+      return {"The source does not list the topic, or it is not selected any more.",
+              "If you still need it, check the topic patterns and the DESCRIBE permission."};
+    case TroubleKind::kLogOffline:
+      return {"The log cannot be used, usually because its disk has failed or is not mounted.",
+              "Repair, mount or replace the disk, then restart."};
+    case TroubleKind::kMissedTombstones:
+      return {"The source may have removed tombstones before they were copied, so deleted keys may remain in the copy.",
+              "Make a new copy, or keep this one with --accept-keys TOPIC. A mirror that is no link also has "
+              "--repair-keys TOPIC."};
+    case TroubleKind::kNoLeader:
+      return {"A leader is missing, does not respond, or refuses the request.",
+              "Check the brokers and the network; copying resumes by itself."};
+    case TroubleKind::kNoTopics:
+      return {"No topic is selected, so nothing is copied.",
+              "Check the topic patterns, the exclusions and the DESCRIBE permission."};
+    case TroubleKind::kOldFormat:
+      return {"The source has records in a message format from before Kafka 0.11.",
+              "Leave the topic out, or copy it with mirror, which converts the records."};
+    case TroubleKind::kOpenTransaction:
+      return {"Records wait after a transaction that has been open at the source for over 15 minutes.",
+              "Wait until it ends, or abort it with kafka-transactions."};
+    case TroubleKind::kOtherCluster:
+      return {"An address leads to another cluster now.", "Correct the address, or make a new copy of that cluster."};
+    case TroubleKind::kOutOfSync:
+      return {"This broker's replica is outside the ISR.",
+              "If its lag does not shrink, check the throttle, the network and the disk."};
+    case TroubleKind::kPaused: return {"Somebody has paused the partition.", "Resume it with slipstream resume."};
+    case TroubleKind::kPermission:
+      return {"A cluster denies this client a permission.", "Add the missing ACL for this client's user."};
+    case TroubleKind::kRecordTooLarge:
+      return {"A record is larger than the target accepts.", "Raise max.message.bytes of the topic at the target."};
+    case TroubleKind::kRetrying:
+      return {"The partition waits after an error, and is tried again.",
+              "If this lasts, look up its reason on the troubleshooting page."};
+    case TroubleKind::kSourceSilent:
+      return {"The source of the link has not responded for 30 seconds.",
+              "Bring it back, or run mirror promote --without-source if it is lost for good."};
+    case TroubleKind::kStoreDamaged:
+      return {"The store has lost or changed objects of kept restore points.",
+              "Bring them back from earlier versions, or prune the restore points that backup list calls damaged."};
+    case TroubleKind::kStoreStalled:
+      return {"The store of the backup fails or does not respond.",
+              "Check the store and its free space; the backup resumes by itself."};
+    case TroubleKind::kUnderMinIsr:
+      return {"Fewer replicas are in sync than min.insync.replicas.", "Bring the other brokers back."};
+    case TroubleKind::kUnproven:
+      return {"A side does not respond to the audit, or refuses it.",
+              "Check the brokers and this client's permissions."};
+    case TroubleKind::kWrittenAfterPromote:
+      return {"The source's topic has got records since it was promoted; the target lacks them.",
+              "Move the producer to the target, and write these records there."};
+  }
+  return {};
+}
+
+}  // namespace slipstream

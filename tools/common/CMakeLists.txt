@@ -1,0 +1,1 @@
+slipstream_folder(common slipstream_link slipstream_backup fmt)

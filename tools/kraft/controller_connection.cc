@@ -1,0 +1,92 @@
+#include "tools/kraft/controller_connection.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "log/base/status.h"
+#include "session/client/wrong_port.h"
+#include "session/wire/messages/describe_cluster.h"
+
+namespace slipstream {
+
+ControllerConnection::ControllerConnection(asio::io_context& io, std::vector<Endpoint> bootstrap, ClientConfig client,
+                                           std::string cluster_id)
+    : io_(io), bootstrap_(std::move(bootstrap)), client_(std::move(client)), cluster_id_(std::move(cluster_id)) {}
+
+void ControllerConnection::Drop() {
+  if (connection_ != nullptr) connection_->Close();
+  is_active_ = false;
+}
+
+void ControllerConnection::Close() {
+  closed_ = true;
+  Drop();
+}
+
+asio::awaitable<absl::Status> ControllerConnection::Connect(const Endpoint& endpoint) {
+  if (closed_) co_return absl::CancelledError("closed");
+  Drop();
+  connection_ = Connection::Create(io_.get_executor(), endpoint, client_);
+  const std::shared_ptr<Connection> opening = connection_;  // Close ends the opening too
+  co_return co_await opening->Open();
+}
+
+asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ControllerConnection::Open() {
+  if (is_active_ && connection_->IsUsable()) co_return connection_;
+  std::vector<Endpoint> candidates = learned_;
+  candidates.insert(candidates.end(), bootstrap_.begin(), bootstrap_.end());
+  absl::Status last = absl::UnavailableError("there is no controller to ask");
+  for (const Endpoint& candidate : candidates) {
+    last = co_await Connect(candidate);
+    if (last.ok()) last = co_await FindActive();
+    if (last.ok()) co_return connection_;
+    if (closed_) co_return absl::CancelledError("closed");
+    if (cluster_id_.empty() && connection_->closed_unserved())  // a known controller closes connections when it stops
+      last = {last.code(), absl::StrCat("controller ", candidate.ToString(),
+                                        " closed the connection: ", WhatItMayWant(client_.security))};
+    if (absl::IsFailedPrecondition(last) || absl::IsUnauthenticated(last)) break;
+  }
+  Drop();
+  co_return last;
+}
+
+asio::awaitable<absl::Status> ControllerConnection::FindActive() {
+  const std::shared_ptr<Connection> asked = connection_;
+  DescribeClusterRequest request;
+  request.endpoint_type = EndpointType::kControllers;
+  DescribeClusterResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await asked->Call(request, response));
+  const std::string name = asked->endpoint().ToString();
+  if (response.error_code == KafkaError::kClusterAuthorizationFailed)
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("controller ", name, " refuses this broker: its user needs Alter on the cluster"));
+  if (response.error_code == KafkaError::kMismatchedEndpointType ||
+      response.error_code == KafkaError::kUnsupportedEndpointType)
+    co_return absl::FailedPreconditionError(
+        absl::StrCat(name,
+                     " is not a controller: name a controller's listener in controller.quorum.bootstrap.servers or "
+                     "controller.quorum.voters"));
+  // Until a controller has read its metadata, it responds UNSUPPORTED_VERSION.
+  if (response.error_code != KafkaError::kNone)
+    co_return absl::UnavailableError(absl::StrCat("controller ", name,
+                                                  " does not describe itself: ", KafkaErrorName(response.error_code),
+                                                  ": ", response.error_message.value_or("")));
+  if (!cluster_id_.empty() && response.cluster_id != cluster_id_)
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("controller ", name, " belongs to cluster ", response.cluster_id, ", this is ", cluster_id_));
+  cluster_id_ = response.cluster_id;
+  learned_.clear();
+  for (const DescribeClusterBroker& controller : response.brokers)
+    learned_.push_back({controller.host, static_cast<uint16_t>(controller.port)});
+  const auto active = std::ranges::find(response.brokers, response.controller_id, &DescribeClusterBroker::broker_id);
+  if (active == response.brokers.end())
+    co_return absl::UnavailableError("the controllers have not elected an active one yet");
+  const Endpoint endpoint{active->host, static_cast<uint16_t>(active->port)};
+  if (endpoint != asked->endpoint()) SLIP_CO_RETURN_IF_ERROR(co_await Connect(endpoint));
+  is_active_ = true;
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,129 @@
+// A broker of a KRaft cluster whose other nodes are Apache Kafka: follows the metadata log, and lets the replicas of
+// this broker do what it says. Shows how the parts of this folder fit together.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/cluster.h"
+#include "broker/consumer_reads.h"
+#include "broker/replica_manager.h"
+#include "broker/topic_catalog.h"
+#include "log/base/task_group.h"
+#include "log/log_manager.h"
+#include "tools/kraft/acls/standard_authorizer.h"
+#include "tools/kraft/broker_lease.h"
+#include "tools/kraft/cluster_image.h"
+#include "tools/kraft/controller_connection.h"
+#include "tools/kraft/disks/directory_reporter.h"
+#include "tools/kraft/disks/disk_watch.h"
+#include "tools/kraft/isr_channel.h"
+#include "tools/kraft/member_config.h"
+#include "tools/kraft/member_settings.h"
+#include "tools/kraft/metadata_log.h"
+#include "tools/kraft/requests/member_requests.h"
+#include "tools/kraft/transaction_link.h"
+#include "tools/kraft/transfer_requester.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog.
+class KraftMember final : public Cluster {
+ public:
+  // `io`, `logs` and `catalog` outlive this. `notice` gets lines for the user.
+  KraftMember(asio::io_context& io, KraftMemberConfig config, LogManager& logs, TopicCatalog& catalog,
+              std::function<void(const std::string&)> notice);
+  ~KraftMember() override;
+
+  // Returns once this broker is registered, follows its partitions and, unless it is passive, takes part in the ISR.
+  asio::awaitable<absl::Status> Join();
+  // Hands over the partitions that this broker leads, then stops following the others. `for_good`: the cluster forgets
+  // this broker. Returns once all tasks have ended: only then may this be destroyed.
+  asio::awaitable<void> Leave(bool for_good = false);
+  void Close() { tasks_.Cancel(); }  // ends Join and everything else at once
+
+  void ChangeRequests(RequestTable& requests) override { requests_.AddTo(requests); }
+  absl::Status MayRespond() const override;
+  const Authorizer* authorizer() const override { return authorizer_ ? &*authorizer_ : nullptr; }
+  const ClientQuotaTable* quotas() const override { return &image_.rules().quotas(); }
+  std::optional<GroupHost> FindGroupHost() const override { return std::nullopt; }  // the other brokers know
+  bool IsCurrent(BrokerId broker, int64_t epoch) const override;
+  TransactionCoordinators* transactions() override { return &transactions_; }
+  FollowedPartitions* followed() override { return consumer_reads_ ? &*consumer_reads_ : nullptr; }
+
+  bool HasPartition(const std::string& topic, const Uuid& topic_id, int32_t partition) const override;
+
+  const ClusterImage& image() const { return image_; }
+  // Returns the names of the cluster's rules that this broker does not enforce, sorted.
+  std::vector<std::string> NotEnforced() const { return NotEnforcedRules(config_, image_.rules()); }
+  // Returns where the other live brokers are reached. Links do not count.
+  std::map<BrokerId, Endpoint> OtherBrokers() const {
+    return LiveBrokers(image_, config_.inter_broker_listener, config_.broker);
+  }
+  // Returns true once the metadata that was applied has the current registration of this broker.
+  bool SeesOwnRegistration() const;
+  // Calls `changed` when brokers, partitions or settings have changed, and this broker's replicas with them.
+  void OnClusterChanged(std::function<void()> changed) { cluster_changed_ = std::move(changed); }
+  int64_t epoch() const { return epoch_; }  // of this broker's registration
+  const KraftMemberConfig& config() const { return config_; }
+  ReplicaManager* replicas() override { return replicas_.get(); }
+  const ReplicaDirectories& directories() const { return directories_.directories(); }
+  const DiskWatch& disks() const { return disks_; }
+  // Once this is an error, the broker fetches, acknowledges and deletes nothing more.
+  absl::Status failure() const override { return failure_; }
+  void OnFailed(std::function<void()> failed) { failed_ = std::move(failed); }
+  void OnMaintained() override { disks_.Wake(); }
+
+ private:
+  asio::awaitable<absl::Status> FindCluster();
+  void StartLease();
+  asio::awaitable<void> FollowMetadata();
+  // Returns true if brokers, partitions or settings have changed.
+  asio::awaitable<bool> Apply(CommittedMetadata metadata);
+  // Returns why this process must not act on the image.
+  absl::Status CheckImage() const;
+  MetadataDelta DeltaOf(const ClusterChanges& changes, bool is_whole);
+  void Fail(const absl::Status& why);
+  asio::awaitable<void> StopReplicas();
+  asio::awaitable<void> WatchDisks();
+  void UpdateWish();
+  int64_t EpochOf(BrokerId broker) const;
+  TopicConfig ConfigOf(const std::string& topic);
+  asio::awaitable<void> Unregister();
+
+  asio::io_context& io_;
+  TaskGroup tasks_;
+  TaskGroup duties_;  // of the parts that act on the metadata; a failure cancels them too
+  const KraftMemberConfig config_;
+  LogManager& logs_;
+  TopicCatalog& catalog_;
+  const std::function<void(const std::string&)> notice_;
+  ControllerConnection metadata_connection_, isr_connection_;
+  MetadataLog metadata_;
+  std::atomic<int64_t> epoch_{-1};  // of the registration, for the fetcher threads too
+  IsrChannel isr_channel_;
+  ClusterImage image_;
+  TopicConfigReader topic_config_;
+  NotEnforcedNotices not_enforced_;
+  DirectoryReporter directories_;
+  DiskWatch disks_;
+  TransferRequester transfers_;
+  const std::optional<StandardAuthorizer> authorizer_;  // nullopt: clients may do everything
+  TransactionLink transactions_;
+  MemberRequests requests_;
+  std::unique_ptr<ReplicaManager> replicas_;
+  std::optional<ConsumerReads> consumer_reads_;  // nullopt: before Join
+  std::shared_ptr<BrokerLease> lease_;
+  std::function<void()> cluster_changed_ = [] {}, failed_ = [] {};
+  AsyncEvent changed_;  // notified when metadata was applied, or the lease has changed
+  absl::Status failure_;
+  bool has_seen_registration_ = false;  // SeesOwnRegistration() was true once: clients are served from then on
+  bool stops_replicas_ = false, leaving_ = false;
+};
+
+}  // namespace slipstream

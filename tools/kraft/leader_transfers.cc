@@ -1,0 +1,82 @@
+#include "tools/kraft/leader_transfers.h"
+
+#include <absl/algorithm/container.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "log/base/topic_partition.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kTransfersMax = 2'000;  // in one round: a controller refuses requests that need over 10,000 records
+
+}  // namespace
+
+bool TransferPlanner::MayTakeOver(const AssignedPartition& partition, BrokerId replica,
+                                  const ClusterImage& image) const {
+  if (replica == self_) return false;
+  const auto broker = image.brokers().find(replica);
+  return IsInternalTopic(partition.partition.topic) || broker == image.brokers().end() || !broker->second.is_standby;
+}
+
+bool TransferPlanner::CanLeadNow(const AssignedPartition& partition, BrokerId replica,
+                                 const ClusterImage& image) const {
+  return MayTakeOver(partition, replica, image) && image.IsAlive(replica) &&
+         absl::c_linear_search(partition.isr, replica);
+}
+
+std::vector<BrokerId> TransferPlanner::WantedReplicas(const AssignedPartition& partition, const ClusterImage& image) {
+  const bool is_internal = IsInternalTopic(partition.partition.topic), leads = partition.leader == self_;
+  if (partition.replicas.size() == 1) {
+    if (!is_internal) return partition.replicas;
+    const std::vector<BrokerId> others = LiveBrokerIds(image, self_);
+    return {others[static_cast<size_t>(partition.partition.partition) % others.size()]};
+  }
+  if (const auto detour = detours_.find(partition.partition); detour != detours_.end() && !leads) {
+    if (partition.replicas == detour->second.for_election) return detour->second.afterwards;
+    detours_.erase(detour);  // it is over, or somebody else has set the replicas since
+  }
+  const auto may_take_over = [&](BrokerId replica) { return MayTakeOver(partition, replica, image); };
+  const auto can_lead = [&](BrokerId replica) { return CanLeadNow(partition, replica, image); };
+  std::vector<BrokerId> replicas = partition.replicas;
+  if (is_internal || replicas.front() == self_) std::ranges::stable_partition(replicas, may_take_over);
+  if (!leads || can_lead(replicas.front())) return replicas;
+  const auto able = std::ranges::find_if(replicas, can_lead);
+  if (able == replicas.end()) return replicas;
+  Detour& detour = detours_[partition.partition];
+  if (detour.for_election != partition.replicas) detour.afterwards = replicas;
+  std::rotate(replicas.begin(), able, able + 1);
+  detour.for_election = replicas;
+  return replicas;
+}
+
+LeaderTransfers TransferPlanner::Plan(const ClusterImage& image) {
+  LeaderTransfers transfers;
+  transfers.elect.election_type = ElectionType::kPreferred;
+  transfers.elect.topic_partitions.emplace();
+  if (LiveBrokerIds(image, self_).empty()) return transfers;
+  std::erase_if(detours_, [&](const auto& detour) { return image.Find(detour.first) == nullptr; });
+  size_t count = 0;
+  for (const auto& [id, topic] : image.topics()) {
+    if (!is_standby_ && !IsInternalTopic(topic.name)) continue;
+    ReassignableTopic reassigned{.name = topic.name, .partitions = {}};
+    ElectLeadersTopic elected{.topic = topic.name, .partitions = {}};
+    for (const auto& [number, partition] : topic.partitions) {
+      if (count == kTransfersMax || !partition.HasReplica(self_) || topic.IsReassigned(number)) continue;
+      if (std::vector<BrokerId> wanted = WantedReplicas(partition, image); wanted != partition.replicas)
+        reassigned.partitions.push_back({number, std::move(wanted)});
+      else if (partition.leader == self_ && CanLeadNow(partition, partition.replicas.front(), image))
+        elected.partitions.push_back(number);
+      else
+        continue;
+      ++count;
+    }
+    if (!reassigned.partitions.empty()) transfers.reassign.topics.push_back(std::move(reassigned));
+    if (!elected.partitions.empty()) transfers.elect.topic_partitions->push_back(std::move(elected));
+  }
+  return transfers;
+}
+
+}  // namespace slipstream

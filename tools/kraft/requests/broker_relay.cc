@@ -1,0 +1,58 @@
+#include "log/base/status.h"
+#include "tools/kraft/requests/broker_relay.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace slipstream {
+namespace {
+
+// Kafka closes connections that have been idle for connections.max.idle.ms, 10 minutes by default. A request that meets
+// that moment is lost.
+constexpr std::chrono::seconds kIdleMax{30};
+
+}  // namespace
+
+BrokerRelay::BrokerRelay(TaskGroup& owner, ClientConfig client) : tasks_(owner), client_(std::move(client)) {
+  tasks_.OnCancel([this] {
+    for (const Idle& idle : idle_) idle.connection->Close();
+  });
+}
+
+void BrokerRelay::SetBrokers(std::vector<Endpoint> brokers) {
+  brokers_ = std::move(brokers);
+  std::erase_if(idle_, [this](const Idle& idle) {
+    return std::ranges::find(brokers_, idle.connection->endpoint()) == brokers_.end();
+  });
+}
+
+asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::BorrowConnection() {
+  const auto too_old = std::chrono::steady_clock::now() - kIdleMax;
+  std::erase_if(idle_, [&](const Idle& idle) { return idle.since < too_old || !idle.connection->IsUsable(); });
+  if (!idle_.empty()) {
+    std::shared_ptr<Connection> connection = std::move(idle_.back().connection);
+    idle_.pop_back();
+    co_return connection;
+  }
+  absl::Status last = absl::UnavailableError("no other broker is alive");
+  for (const Endpoint& broker : std::vector<Endpoint>(brokers_)) {
+    const std::shared_ptr<Connection> connection = Connection::Create(tasks_.io().get_executor(), broker, client_);
+    last = co_await connection->Open();
+    if (!last.ok()) continue;
+    // Only Kafka's brokers have this API. Another one of ours would pass the request on too, maybe back to this broker.
+    if (connection->VersionFor(ApiKey::kAlterReplicaLogDirs, 0, 2).ok()) co_return connection;
+    connection->Close();
+    last = absl::UnavailableError("no other broker of Kafka is alive");
+  }
+  co_return last;
+}
+
+asio::awaitable<absl::Status> BrokerRelay::Forward(RequestHeader header, ByteSpan body, EncodedFrame& frame) {
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await BorrowConnection());
+  if (tasks_.cancelled()) co_return absl::CancelledError("closed");
+  const absl::Status forwarded = co_await broker->Forward(header, body, frame);
+  if (forwarded.ok()) GiveBack(broker);
+  co_return forwarded;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,99 @@
+// Responds to clients where the logs of this broker are not enough: from the cluster's metadata, or with the help of
+// the controller or another broker.
+#pragma once
+
+#include <absl/status/statusor.h>
+#include <absl/strings/str_cat.h>
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/request_table.h"
+#include "broker/topic_catalog.h"
+#include "log/base/asio.h"
+#include "session/wire/messages/create_topics.h"
+#include "session/wire/messages/describe_acls.h"
+#include "session/wire/messages/describe_configs.h"
+#include "session/wire/messages/find_coordinator.h"
+#include "session/wire/messages/init_producer_id.h"
+#include "session/wire/messages/metadata.h"
+#include "tools/kraft/acls/standard_authorizer.h"
+#include "tools/kraft/cluster_image.h"
+#include "tools/kraft/member_config.h"
+#include "tools/kraft/requests/broker_relay.h"
+#include "tools/kraft/requests/controller_relay.h"
+#include "tools/kraft/requests/share_requests.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog.
+class MemberRequests {
+ public:
+  // All outlive this. `epoch`: of this broker's registration. `authorizer`: nullptr if clients may do everything.
+  // `notice` gets lines for the user.
+  MemberRequests(TaskGroup& owner, const KraftMemberConfig& config, const TopicCatalog& catalog,
+                 const ClusterImage& image, const std::atomic<int64_t>& epoch, const StandardAuthorizer* authorizer,
+                 std::function<void(const std::string&)> notice)
+      : io_(owner.io()),
+        config_(config),
+        catalog_(catalog),
+        image_(image),
+        epoch_(epoch),
+        authorizer_(authorizer),
+        controller_(owner, config.controllers, ForClients(config)),
+        relay_(owner, config.replicas.client),
+        share_(owner.io(), image, config.broker, std::move(notice)) {}
+
+  // Leaves those rows that need the logs alone. Groups have no coordinator here, so their requests get NOT_COORDINATOR.
+  void AddTo(RequestTable& requests);
+  // Sets where the other live brokers are reached.
+  void SetBrokers(std::vector<Endpoint> others) { relay_.SetBrokers(std::move(others)); }
+
+ private:
+  // The controller has as long for a client's request as another broker has.
+  static ClientConfig ForClients(const KraftMemberConfig& config) {
+    ClientConfig client = config.controller_client;
+    client.request_timeout = config.replicas.client.request_timeout;
+    return client;
+  }
+  std::string OwnName() const { return absl::StrCat(config_.broker.value); }  // as the resource of its settings
+  // Checks the settings that the controller does not check. Returns true if it has refused the request, in `frame`.
+  template <class Request>
+  asio::awaitable<absl::StatusOr<bool>> RefusesSettings(ClientRequest& from);
+  // Names the coordinators; lets another broker create their topic if there is none yet.
+  asio::awaitable<void> HandleFindCoordinator(const FindCoordinatorRequest& request, FindCoordinatorResponse& response,
+                                              const ClientRequest& from);
+  asio::awaitable<void> HandleInitProducerId(const ClientRights& rights, const InitProducerIdRequest& request,
+                                             InitProducerIdResponse& response);
+  // A link keeps no block of ids, because the cut-over of another link could not use it up. Returns true if another
+  // broker has responded.
+  asio::awaitable<absl::StatusOr<bool>> RelayInitProducerId(ClientRequest& from);
+  // Lets the controller create the topics that the client has asked for and that are not there.
+  void CreateMissing(const MetadataRequest& request, const ClientIdentity& client, MetadataResponse& response);
+  asio::awaitable<void> Create(CreateTopicsRequest request, ClientIdentity client);
+  void HandleDescribeAcls(const DescribeAclsRequest& request, DescribeAclsResponse& response) const;
+  void HandleDescribeConfigs(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) const;
+  // A link's file lacks the defaults of the cluster's brokers, so one of those describes the topics. If none responds,
+  // the client loses its connection, and asks elsewhere.
+  asio::awaitable<absl::Status> DescribeConfigsAsLink(const DescribeConfigsRequest& request,
+                                                      DescribeConfigsResponse& response);
+
+  asio::io_context& io_;
+  const KraftMemberConfig& config_;
+  const TopicCatalog& catalog_;
+  const ClusterImage& image_;
+  const std::atomic<int64_t>& epoch_;
+  const StandardAuthorizer* const authorizer_;
+  ControllerRelay controller_;
+  BrokerRelay relay_;
+  ShareRequests share_;
+  std::set<std::string> being_created_;                  // topics
+  int64_t next_producer_id_ = 0, producer_ids_end_ = 0;  // of the block that the controller has given out
+};
+
+}  // namespace slipstream

@@ -1,0 +1,88 @@
+#include "tools/kraft/transfer_requester.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "log/base/status.h"
+#include "session/client/backoff.h"
+
+namespace slipstream {
+namespace {
+
+// Something else may give this broker the partitions back each time. So the pauses grow after 20 rounds in a row.
+constexpr int kQuickRounds = 20;
+constexpr std::chrono::milliseconds kRoundPause{200}, kRoundPauseMax{10'000};
+
+}  // namespace
+
+TransferRequester::TransferRequester(TaskGroup& owner, const KraftMemberConfig& config, const ClusterImage& image,
+                                     std::function<void(const std::string&)> notice)
+    : tasks_(owner),
+      image_(image),
+      notice_(std::move(notice)),
+      planner_(config.broker, config.mode == MemberMode::kStandby),
+      controller_(owner.io(), config.controllers, config.controller_client),
+      changed_(owner.io().get_executor()),
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(controller_);
+  tasks_.OnCancel([this] { changed_.NotifyAll(); });
+}
+
+asio::awaitable<void> TransferRequester::Run() {
+  int rounds = 0;
+  auto last_round = std::chrono::steady_clock::now();
+  while (!tasks_.cancelled()) {
+    const LeaderTransfers transfers = planner_.Plan(image_);
+    if (transfers.empty()) {
+      co_await changed_.Wait();
+      continue;
+    }
+    if (std::chrono::steady_clock::now() - last_round > 2 * kRoundPauseMax) rounds = 0;
+    last_round = std::chrono::steady_clock::now();
+    const absl::Status result = co_await Request(transfers);
+    if (tasks_.cancelled()) break;
+    if (!result.ok()) controller_.Drop();  // another controller may be active now
+    Report(transfers, result);
+    ++rounds;
+    co_await pause_.For(BackoffAfter(std::max(1, rounds - kQuickRounds), kRoundPause, kRoundPauseMax, kNoJitter));
+  }
+}
+
+asio::awaitable<absl::Status> TransferRequester::Request(const LeaderTransfers& transfers) {
+  absl::Status result;
+  const auto note = [&result](KafkaError error) {
+    if (error != KafkaError::kNone) result.Update(absl::UnavailableError(KafkaErrorName(error)));
+  };
+  if (!transfers.reassign.topics.empty()) {
+    AlterPartitionReassignmentsResponse response;
+    SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(transfers.reassign, response));
+    note(response.error_code);
+    for (const ReassignableTopicResponse& topic : response.responses)
+      for (const ReassignablePartitionResponse& partition : topic.partitions) note(partition.error_code);
+  }
+  if (!transfers.elect.topic_partitions->empty()) {
+    ElectLeadersResponse response;
+    SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(transfers.elect, response));
+    note(response.error_code);
+  }
+  co_return result;
+}
+
+void TransferRequester::Report(const LeaderTransfers& transfers, const absl::Status& result) {
+  for (const ReassignableTopic& topic : transfers.reassign.topics) {
+    if (!IsInternalTopic(topic.name) && !std::exchange(reported_reordering_, true))
+      notice_(absl::StrCat("this standby reorders the replicas of partitions that it would lead, first in topic ",
+                           topic.name));
+    if (IsInternalTopic(topic.name) && !std::exchange(reported_coordinators_, true))
+      notice_("other brokers get the lead of topics for groups and transactions");
+  }
+  if (!result.ok() && !reported_refusal_)
+    notice_(absl::StrCat("the controller has not given the lead to other brokers yet: ", result.message(),
+                         "; trying again"));
+  reported_refusal_ = !result.ok();
+}
+
+}  // namespace slipstream

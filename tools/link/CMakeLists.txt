@@ -1,0 +1,1 @@
+slipstream_folder(link slipstream_mirror slipstream_kraft)

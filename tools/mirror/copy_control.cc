@@ -1,0 +1,363 @@
+#include "tools/mirror/copy_control.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <limits>
+#include <utility>
+
+#include "log/base/check.h"
+#include "log/base/debug_log.h"
+#include "log/base/trouble.h"
+#include "tools/mirror/position/gap_rule.h"
+#include "tools/mirror/position/key_mark_group.h"
+#include "tools/mirror/position/repair_header.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::microseconds kLeadersPausePerPartition{10};
+constexpr std::chrono::seconds kLeadersPauseMax{1};
+constexpr std::chrono::milliseconds kLookForFirstTimes{20};
+
+}  // namespace
+
+CopyControl::CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters,
+                         const TopicOrigins& origins, const MirrorNotices& notice)
+    : tasks_(owner),
+      config_(config),
+      clusters_(clusters),
+      origins_(origins),
+      notice_(notice),
+      pump_(owner.io(), config, {clusters.source(), clusters.target()}, notice, *this),
+      checkpoints_(tasks_, config, clusters, notice, *this),
+      decider_(tasks_, config, clusters, checkpoints_, notice),
+      searches_(tasks_, decider_, checkpoints_, *this),
+      tombstones_(owner.io(), clusters.source(),
+                  {config.source.client, config.accepted_keys,
+                   std::make_unique<KeyMarkGroup>(owner.io(), config, clusters.source(), clusters.target()),
+                   [this] { return ListCopies(); }, notice, /*may_repair=*/true}),
+      leaders_pace_(kLeadersPausePerPartition) {
+  tasks_.CloseOnCancel(pump_);
+  tasks_.CloseOnCancel(tombstones_);
+}
+
+void CopyControl::Start() {
+  tasks_.Spawn(searches_.Run());
+  tasks_.Spawn(checkpoints_.Run());
+  tasks_.Spawn(pump_.Run());
+  tasks_.Spawn(tombstones_.Run());
+}
+
+CopyControl::Controlled& CopyControl::Of(const MirroredPartition& partition) {
+  return partitions_.try_emplace(partition.source, Controlled{.partition = partition}).first->second;
+}
+
+void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition lost) {
+  if (!partition.name_refusal.ok()) {
+    if (!partition.needs_help()) partition.BecomeFindingPosition();  // it may come from another mirror
+    return partition.BecomeTroubled(MirrorState::kFailed, partition.name_refusal);
+  }
+  if (partition.on_thread) pump_.Sync();
+  lost.has_batches_in_doubt = partition.unconfirmed_bytes > 0;
+  Detach(partition);
+  if (lost.must_jump) checkpoints_.RequireJump(partition);
+  if (lost.is_fenced) {
+    checkpoints_.Discard(partition);
+    checkpoints_.ReadAgain();
+  }
+  searches_.KeepReason(partition, lost);
+  const std::optional<Uuid> there = clusters_.TopicIdAtTarget(partition.target);
+  if (std::exchange(partition.target_topic_id, there) != there) searches_.ForgetEvidence(partition);
+  if (Of(partition).is_to_pause) return partition.BecomePaused();  // resuming looks for it
+  partition.BecomeFindingPosition(std::move(lost.why));
+  searches_.Begin(partition);
+}
+
+void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) {
+  if (IsRetriable(position.status())) {
+    LookForPosition(partition, {.why = position.status()});
+    return clusters_.WantRefresh();  // there may be a new leader
+  }
+  if (!position.ok()) return StopPartition(partition, MirrorState::kFailed, position.status());
+  if (position->question == OpenQuestion::kTargetLacksRecords && position->lacking > 0)
+    checkpoints_.NoteLoss(partition, *position);
+  if (position->question != OpenQuestion::kNone)
+    return StopPartition(partition, MirrorState::kDiverged,
+                         absl::FailedPreconditionError(decider_.DescribeQuestionOf(partition, *position)));
+  if (const absl::Status gap = CheckGapIsPassed(config_, partition.source.topic, *position); !gap.ok())
+    return StopPartition(partition, absl::IsOutOfRange(gap) ? MirrorState::kGap : MirrorState::kDiverged, gap);
+  ReportDoubles(partition, *position);
+  Of(partition).found = *position;
+  if (IsWritable(partition.target.topic) && !awaiting_settings_.contains(partition.source)) return Begin(partition);
+  if (searches_.EvidenceOf(partition) == CopyEvidence::kCopy) clusters_.WantRefresh();  // which prepares the topic
+}
+
+// Assigns the cursors once for all partitions that were found.
+void CopyControl::OnSearchesEnded() {
+  clusters_.WantRefresh();
+  StartNewFlows();
+}
+
+void CopyControl::UseLeaders() {
+  has_new_flows_ = false;
+  pump_.UseLeaders();
+}
+
+void CopyControl::StartNewFlows() {
+  if (has_new_flows_) UseLeadersSoon();
+}
+
+void CopyControl::UseLeadersSoon() {
+  has_new_flows_ = true;
+  if (awaits_pace_) return;
+  if (const auto now = std::chrono::steady_clock::now(); now >= leaders_pace_.next_at()) {
+    leaders_pace_.OnVisit(partitions_.size(), kLeadersPauseMax, now);
+    return UseLeaders();
+  }
+  awaits_pace_ = true;
+  tasks_.Spawn(UseLeadersLater());
+}
+
+asio::awaitable<void> CopyControl::UseLeadersLater() {
+  InterruptibleSleep pause(tasks_);
+  while (!tasks_.cancelled() && std::chrono::steady_clock::now() < leaders_pace_.next_at())
+    co_await pause.For(leaders_pace_.next_at() - std::chrono::steady_clock::now());
+  awaits_pace_ = false;
+  if (!tasks_.cancelled()) StartNewFlows();
+}
+
+void CopyControl::SetWritable(const std::string& topic, bool is_writable) {
+  if (is_writable)
+    writable_.insert(topic);
+  else
+    writable_.erase(topic);
+}
+
+void CopyControl::Begin(MirroredPartition& partition) {
+  const MirrorPosition position = *std::exchange(Of(partition).found, std::nullopt);
+  if (position.is_empty || position.target_end == Offset{0}) tombstones_.OnNewCopy(partition.source);
+  if (position.common_at >= Timestamp{0}) tombstones_.OnTakenOver(partition.source, position.common_at);
+  if (position.has_gap) ReportGap(partition, position);
+  if (position.is_empty && !position.is_jump && checkpoints_.Find(partition) == nullptr) ReportUnusedStart(partition);
+  const bool needs_runs = config_.groups.size() > 0 || config_.purged.size() > 0;
+  partition.offsets.KeepRuns(needs_runs ? CopiedOffsets::kBytesForGroups : CopiedOffsets::kBytesForAudits);
+  pump_.Seek(partition, position);
+  if (checkpoints_.Begin(partition, position)) OnCheckpointStored(partition);
+}
+
+void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
+  const StartAt* const start = FindStart(config_.start_at, partition.source);
+  if (start == nullptr || start->place == StartPlace::kBeginning || std::exchange(reported_start_, true)) return;
+  notice_({.severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(
+               partition.source.topic, " is copied from its beginning: --start-at without a topic holds only ",
+               "for the first run between two clusters. Later, name the topic: --start-at TOPIC=end")});
+}
+
+void CopyControl::OnCheckpointStored(MirroredPartition& partition) {
+  if (partition.is_attached()) return pump_.OnEpochStored(partition);
+  if (Of(partition).hold == Holding::kAwaitsCheckpoint) {
+    Of(partition).hold = Holding::kReserved;
+    return;
+  }
+  if (pump_.is_drained() || Of(partition).is_leaving) return;
+  if (!IsHeardByGroup()) {
+    searches_.NoteFailure();
+    return LookForPosition(partition, {.why = absl::UnavailableError("the group's coordinator does not respond")});
+  }
+  if (tombstones_.AwaitsFirstTime(partition.source)) {
+    without_time_[partition.source] = &partition;
+    if (!std::exchange(awaits_times_, true)) tasks_.Spawn(AwaitFirstTimes());
+    return;
+  }
+  pump_.Attach(partition, checkpoints_.Find(partition)->producer);
+  has_new_flows_ = true;
+  partition.BecomeRunning();
+}
+
+asio::awaitable<void> CopyControl::AwaitFirstTimes() {
+  InterruptibleSleep pause(tasks_);
+  while (!without_time_.empty()) {
+    co_await pause.For(kLookForFirstTimes);
+    if (tasks_.cancelled()) break;
+    for (const auto& [name, partition] : std::exchange(without_time_, {}))
+      if (partition->state() == MirrorState::kFindingPosition) OnCheckpointStored(*partition);
+    StartNewFlows();
+  }
+  awaits_times_ = false;
+}
+
+void CopyControl::ReportDoubles(const MirroredPartition& partition, const MirrorPosition& position) {
+  if (position.doubled <= 0 && !position.may_double) return;
+  const std::string name = partition.source.ToString();
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = position.doubled > 0
+                       ? absl::StrCat(name, ": the target has ", position.doubled,
+                                      " records twice, because it did not recognise them when they came again")
+                       : absl::StrCat(name, ": records may be copied again from offset ", position.source_next.value,
+                                      " on, because the source has deleted some since the mirror's last checkpoint"),
+           .partitions = {partition.source}});
+}
+
+void CopyControl::ReportGap(const MirroredPartition& partition, const MirrorPosition& position) {
+  notice_({.kind = NoticeKind::kGap,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.source.ToString(), ": ", DescribeGapBefore(position),
+                                "; copying the records after them"),
+           .partitions = {partition.source}});
+}
+
+bool CopyControl::StopLoop(MirroredPartition& partition) {
+  const ReplicationLoop loop = origins_.LoopOf(partition.source.topic);
+  if (loop == ReplicationLoop::kNone || (partition.needs_help() && !Of(partition).was_in_loop)) return false;
+  Of(partition).was_in_loop = true;
+  looped_.insert(partition.source.topic);
+  if (loop == ReplicationLoop::kClosed) {
+    StopPartition(partition, MirrorState::kDiverged,
+                  absl::FailedPreconditionError(
+                      "its records come from the target through other mirrors, which is a replication loop; leave the "
+                      "topic out of one mirror, or stop the others: this mirror resumes about two minutes later"));
+  } else {
+    Detach(partition);
+    partition.BecomeFindingPosition(absl::UnavailableError(
+        "another mirror has copied the topic from the target; copying begins in about two minutes if it has stopped"));
+    if (std::exchange(reported_wait_, true)) return true;
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(partition.source.topic, ": ", partition.reason().message())});
+  }
+  return true;
+}
+
+bool CopyControl::RetryAfterSettings(MirroredPartition& partition, const absl::Status& why) {
+  constexpr int kRetriesMax = 2;  // the leader learns of a new limit after the controller
+  if (TroubleOf(why) != TroubleKind::kRecordTooLarge || partition.state() != MirrorState::kRunning) return false;
+  Controlled& controlled = Of(partition);
+  if (std::exchange(controlled.too_large_at, partition.target_end) != partition.target_end) controlled.size_retries = 0;
+  if (controlled.size_retries == kRetriesMax) return false;
+
+  ++controlled.size_retries;
+  SLIP_DEBUG("retry", partition.source.ToString(), ": a record is too large, so the topic's settings are compared");
+  awaiting_settings_.insert(partition.source);
+  LookForPosition(partition, {.why = why});
+  clusters_.WantRefresh();
+  return true;
+}
+
+void CopyControl::StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) {
+  if (RetryAfterSettings(partition, why)) return;
+  Detach(partition);
+  partition.BecomeTroubled(state, why);
+  if (!partition.IsNewsToUser(why)) return;
+
+  // A topic that may be somebody else's has to be named.
+  const bool needs_name = searches_.EvidenceOf(partition) == CopyEvidence::kAfterGap;
+  const std::string policy = needs_name ? absl::StrCat("'", partition.source.topic, "=continue'") : "continue";
+  notice_({.kind = state == MirrorState::kGap ? NoticeKind::kGap : NoticeKind::kPartition,
+           .severity = NoticeSeverity::kError,
+           .text = absl::StrCat(partition.source.ToString(), " is not mirrored any more: ", why.message(),
+                                state == MirrorState::kGap
+                                    ? absl::StrCat("; with --on-gap ", policy, " the records after them are copied")
+                                    : ""),
+           .partitions = {partition.source}});
+}
+
+void CopyControl::Detach(MirroredPartition& partition) {
+  Of(partition).found = std::nullopt;
+  Of(partition).hold = Holding::kNone;
+  without_time_.erase(partition.source);
+  if (partition.on_thread) pump_.Sync();
+  checkpoints_.BeforeDetach(partition);
+  pump_.Detach(partition);
+}
+
+void CopyControl::SetPaused(MirroredPartition& partition, bool paused) {
+  Of(partition).is_to_pause = paused;
+  if (paused && partition.is_copied_here() && !partition.needs_help()) {
+    Of(partition).hold = Holding::kNone;
+    pump_.StopFetching(partition);
+    partition.BecomePaused();
+  } else if (!paused && (partition.state() == MirrorState::kPaused || partition.needs_help())) {
+    if (partition.is_attached()) return partition.BecomeRunning();
+    LookForPosition(partition, {});
+  }
+}
+
+void CopyControl::Hold(MirroredPartition& partition) {
+  Of(partition).hold = Holding::kAttached;
+  pump_.StopFetching(partition);
+  partition.BecomeFindingPosition();
+}
+
+bool CopyControl::IsHeld(const MirroredPartition& partition) const {
+  const auto found = partitions_.find(partition.source);
+  return found != partitions_.end() && found->second.hold != Holding::kNone && !found->second.is_leaving &&
+         !pump_.is_drained() && IsHeardByGroup();
+}
+
+absl::StatusOr<ProducerStamp> CopyControl::ReserveEpoch(MirroredPartition& partition) {
+  SLIP_CHECK(Of(partition).hold != Holding::kNone);
+  // A mirror that misses the checkpoint jumps to the next epoch. It must not count a late tombstone as its record.
+  constexpr int kEpochsAhead = 10;
+  ProducerStamp producer = checkpoints_.Find(partition)->producer;
+  if (producer.producer_id < 0 || producer.producer_epoch >= std::numeric_limits<int16_t>::max() - kEpochsAhead)
+    return absl::FailedPreconditionError("the mirror's producer has no epoch left for the tombstones");
+  producer = {producer.producer_id, static_cast<int16_t>(producer.producer_epoch + kEpochsAhead), 0};
+  Detach(partition);
+  Of(partition).hold = Holding::kAwaitsCheckpoint;
+  checkpoints_.Begin(partition,
+                     JumpAfterRepair(partition.copied_to, partition.copied_epoch, partition.target_end, producer));
+  return producer;
+}
+
+void CopyControl::Release(MirroredPartition& partition, std::optional<Offset> target_end) {
+  const Holding hold = std::exchange(Of(partition).hold, Holding::kNone);
+  if (hold == Holding::kNone) return;
+  if (hold == Holding::kAttached) {
+    partition.BecomeRunning();
+    return UseLeadersSoon();
+  }
+  if (!target_end) return LookForPosition(partition, {});
+  Of(partition).found =
+      JumpAfterRepair(partition.copied_to, partition.copied_epoch, *target_end, checkpoints_.Find(partition)->producer);
+  Begin(partition);
+}
+
+bool CopyControl::Forget(MirroredPartition& partition) {
+  SLIP_CHECK(!partition.is_attached());
+  if (!searches_.Forget(partition)) return false;
+  checkpoints_.Forget(partition);
+  pump_.Forget(partition);
+  without_time_.erase(partition.source);
+  partitions_.erase(partition.source);
+  return true;
+}
+
+asio::awaitable<void> CopyControl::EndCopying() {
+  co_await pump_.Drain();
+  co_await checkpoints_.StoreLast();
+}
+
+asio::awaitable<void> CopyControl::EndCopying(std::vector<MirroredPartition*> partitions) {
+  for (const MirroredPartition* const partition : partitions) Of(*partition).is_leaving = true;
+  co_await pump_.Drain(std::move(partitions));
+  co_await checkpoints_.StoreLast();
+}
+
+void CopyControl::LeaveToOthers(MirroredPartition& partition) {
+  Detach(partition);
+  Of(partition).is_leaving = false;
+  partition.offsets = {};  // the other mirror may copy it from the beginning
+  checkpoints_.Discard(partition);
+  partition.BecomeElsewhere();
+}
+
+std::vector<TombstoneWatch::Copy> CopyControl::ListCopies() const {
+  std::vector<TombstoneWatch::Copy> copies;
+  for (const auto& [name, controlled] : partitions_)
+    if (controlled.partition.is_copied_here() && controlled.partition.copied_to >= Offset{0})
+      copies.push_back({name, controlled.partition.has_everything()});
+  return copies;
+}
+
+}  // namespace slipstream

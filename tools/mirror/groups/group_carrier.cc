@@ -1,0 +1,228 @@
+#include "tools/mirror/groups/group_carrier.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "audit/group_members.h"
+#include "log/base/status.h"
+#include "session/admin/ask_at_once.h"
+#include "session/admin/request_parts.h"
+#include "session/wire/entry_of.h"
+#include "tools/mirror/groups/commit_rules.h"
+#include "tools/mirror/groups/group_rules.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kCommitsMax = 1'000;  // in one request: the coordinator writes it as one batch
+
+}  // namespace
+
+GroupCarrier::GroupCarrier(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& target,
+                           const CopyLookup& copies, MirroredGroups& groups)
+    : io_(owner.io()),
+      config_(config),
+      copies_(copies),
+      groups_(groups),
+      admin_(owner, config.target.client, target, "target") {}
+
+asio::awaitable<absl::Status> GroupCarrier::Carry(const std::string& group, std::vector<GroupCommit> commits) {
+  if (commits.empty()) co_return absl::OkStatus();
+  if (!config_.commit_group_offsets) {
+    MirroredGroup& mirrored = groups_[group];
+    for (const GroupCommit& commit : commits) mirrored.offsets[commit.source] = commit.offsets;
+    co_return absl::OkStatus();
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await LeaveOutOlder(group, commits));
+  if (commits.empty()) co_return absl::OkStatus();
+  at_target_[group].written_in_look = std::numeric_limits<uint64_t>::max();
+  const absl::Status stored = co_await Store(group, std::move(commits));
+  at_target_[group].written_in_look = looks_;
+  co_return stored;
+}
+
+asio::awaitable<absl::Status> GroupCarrier::LeaveOutOlder(const std::string& group, std::vector<GroupCommit>& commits) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(group));
+  GroupAtTarget& at_target = at_target_[group];
+  at_target.TakeOffsets(topics);
+  MirroredGroup& mirrored = groups_[group];
+  std::erase_if(commits, [&](const GroupCommit& commit) {
+    const GroupAtTarget::Committed* const there = at_target.Find(commit.target);
+    if (there == nullptr) return false;
+    if (commit.replaces_metadata && there->offset == commit.offsets.target && !there->has_leader_epoch &&
+        there->metadata_hash != commit.offsets.metadata_hash)
+      return false;
+    // Carried before: somebody may have reset the group at the target since.
+    const MirroredGroup::Carried* const before = mirrored.offsets.Find(commit.source);
+    const bool is_known = before != nullptr && before->IsFor(commit.offsets.source, commit.offsets.target_topic_id) &&
+                          before->target == commit.offsets.target;
+    const bool is_older = is_known || commit.offsets.target <= there->offset;
+    if (is_older) mirrored.offsets[commit.source] = commit.offsets;  // not looked for again
+    return is_older;
+  });
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> GroupCarrier::Store(const std::string& group, std::vector<GroupCommit> commits) {
+  std::vector<std::vector<GroupCommit>> parts = DivideAmongRequests(std::move(commits), kCommitsMax);
+  GroupAtTarget& at_target = at_target_[group];  // a look keeps it while it is written
+  bool has_members = false;
+  const auto store = [&](std::vector<GroupCommit>* some) -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(const KafkaError error, co_await StoreSome(group, *some));
+    if (IsForMembersOnly(error)) {
+      at_target.has_members = has_members = true;
+      co_return absl::OkStatus();
+    }
+    if (error != KafkaError::kNone) co_return admin_.GroupRefusal(group, "storing the group's offsets", error);
+    at_target.has_members = has_members;
+    MirroredGroup& mirrored = groups_[group];
+    for (const GroupCommit& commit : *some) {
+      at_target.NoteWritten(commit.target, commit.offsets.target);
+      mirrored.offsets[commit.source] = commit.offsets;
+    }
+    co_return absl::OkStatus();
+  };
+  if (parts.size() == 1) co_return co_await store(&parts.front());
+  std::vector<std::vector<GroupCommit>*> all;
+  for (std::vector<GroupCommit>& some : parts) all.push_back(&some);
+  co_return co_await AskAtOnce(io_, std::move(all), store);
+}
+
+asio::awaitable<absl::StatusOr<KafkaError>> GroupCarrier::StoreSome(const std::string& group,
+                                                                    std::vector<GroupCommit>& commits) {
+  SLIP_CO_ASSIGN_OR_RETURN(const KafkaError error, co_await Send(group, commits));
+  if (error != KafkaError::kOffsetMetadataTooLarge) co_return error;
+  for (GroupCommit& commit : commits) commit.metadata.clear();
+  co_return co_await Send(group, commits);
+}
+
+asio::awaitable<absl::StatusOr<KafkaError>> GroupCarrier::Send(const std::string& group,
+                                                               const std::vector<GroupCommit>& commits) {
+  std::vector<OffsetCommitTopic> offsets;
+  for (const GroupCommit& commit : commits)
+    EntryOf(commit.target.topic, offsets)
+        .partitions.push_back({.partition_index = commit.target.partition,
+                               .committed_offset = commit.offsets.target,
+                               .committed_metadata = commit.metadata});
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await admin_.CommitOffsets(group, std::move(offsets)));
+  co_return refused.empty() ? KafkaError::kNone : refused.front().error;
+}
+
+asio::awaitable<GroupsOfCluster> GroupCarrier::ListGroups() {
+  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsCopiedGroup(group, config_); };
+  co_return co_await admin_.ListGroups(is_wanted);
+}
+
+asio::awaitable<void> GroupCarrier::Look() {
+  const uint64_t look = ++looks_;
+  // The response may be older than that commit, which would then count as a change by somebody else.
+  const auto is_written_since = [this, look](const std::string& id) {
+    const auto there = at_target_.find(id);
+    return there != at_target_.end() && there->second.written_in_look >= look;
+  };
+  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsCopiedGroup(group, config_); };
+  const GroupsWithOffsets found = co_await admin_.ReadGroups(is_wanted, std::set<std::string>());
+  absl::Status asked = found.incomplete;
+  std::set<std::string> listed;
+  OffsetTurns turns;
+  for (const FetchedOffsetsOfGroup& group : found.groups) {
+    listed.insert(group.group_id);
+    if (group.error_code == KafkaError::kNone && !is_written_since(group.group_id))
+      at_target_[group.group_id].TakeOffsets(group.topics);
+    asked.Update(admin_.GroupRefusal(group.group_id, "reading the group's offsets", group.error_code));
+    if (turns.IsOverAfter(CountOffsets(group))) co_await LetOthersRun();
+  }
+  if (found.incomplete.ok())
+    std::erase_if(at_target_,
+                  [&](const auto& group) { return !listed.contains(group.first) && !is_written_since(group.first); });
+  for (auto& each : groups_) {  // none is removed during a look
+    if (!config_.commit_group_offsets || is_written_since(each.first)) continue;
+    NoteLostOffsets(each.second, listed.contains(each.first) ? &at_target_[each.first] : nullptr);
+    if (turns.IsOverAfter(each.second.offsets.Count())) co_await LetOthersRun();
+  }
+  absl::StatusOr<std::set<std::string>> running = std::set<std::string>();
+  if (!listed.empty()) running = co_await FindGroupsWithMembers(admin_, listed);
+  if (running.ok())
+    for (const std::string& id : listed) at_target_[id].has_members = running->contains(id);
+  asked.Update(running.status());
+  knows_target_ = asked.ok() || absl::IsUnimplemented(asked);
+}
+
+void GroupCarrier::NoteLostOffsets(MirroredGroup& group, const GroupAtTarget* there) const {
+  for (auto& [topic, offsets] : group.offsets.topics()) {
+    TopicPartition name{topic, 0};
+    for (auto& [index, carried] : offsets) {
+      name.partition = index;
+      if (const MirroredPartition* const partition = copies_.find(name))
+        carried.may_be_lost = there == nullptr || there->Find(partition->target) == nullptr;
+    }
+  }
+}
+
+const MirroredPartition* GroupCarrier::FindCopy(const TopicPartition& source,
+                                                const MirroredGroup::Carried& carried) const {
+  const MirroredPartition* const partition = copies_.find(source);
+  const bool is_copy = partition != nullptr && partition->state() == MirrorState::kRunning &&
+                       partition->target_topic_id == carried.target_topic_id;
+  return is_copy ? partition : nullptr;
+}
+
+bool GroupCarrier::HasMembers(const std::string& group) const {
+  const auto there = at_target_.find(group);
+  return there != at_target_.end() && there->second.has_members;
+}
+
+std::optional<std::string> GroupCarrier::FindTopicAhead(const std::string& group) const {
+  const auto there = at_target_.find(group);
+  if (there == at_target_.end()) return std::nullopt;
+  for (const auto& [topic, offsets] : groups_.at(group).offsets.topics()) {
+    TopicPartition name{topic, 0};
+    for (const auto& [index, carried] : offsets) {
+      name.partition = index;
+      const MirroredPartition* const partition = FindCopy(name, carried);
+      if (partition == nullptr) continue;
+      const GroupAtTarget::Committed* const committed = there->second.Find(partition->target);
+      if (committed != nullptr && committed->offset > carried.highest) return partition->target.topic;
+    }
+  }
+  return std::nullopt;
+}
+
+GroupsByTopic GroupCarrier::MovedGroups(const std::set<std::string>& topics,
+                                        const std::set<std::string>& at_source) const {
+  std::multimap<std::string, std::string> originals;  // by the names of their copies
+  for (const std::string& topic : topics) originals.emplace(config_.names.Of(topic), topic);
+  GroupsByTopic moved;
+  for (const auto& [id, there] : at_target_) {
+    const auto found = groups_.find(id);
+    const MirroredGroup* const group = found == groups_.end() ? nullptr : &found->second;
+    const bool is_at_source = at_source.contains(id);
+    std::set<std::string> read;
+    if (there.has_members && group != nullptr) read = group->topics;  // its members may keep out all carried offsets
+    for (const auto& [copy, offsets] : there.offsets.topics()) {
+      for (auto [original, end] = originals.equal_range(copy); original != end; ++original) {
+        const std::string& topic = original->second;
+        const auto is_own = [&](const auto& offset) {
+          return IsOwnOffset(group, {topic, offset.first}, offset.second, is_at_source);
+        };
+        if (there.has_members || std::any_of(offsets.begin(), offsets.end(), is_own)) read.insert(topic);
+      }
+    }
+    for (const std::string& topic : read)
+      if (topics.contains(topic)) moved[topic].push_back(id);
+  }
+  return moved;
+}
+
+bool GroupCarrier::IsOwnOffset(const MirroredGroup* group, const TopicPartition& source,
+                               const GroupAtTarget::Committed& committed, bool is_at_source) const {
+  const MirroredGroup::Carried* const carried = group == nullptr ? nullptr : group->offsets.Find(source);
+  // Another mirror may carry it, as long as the source has the group.
+  if (carried == nullptr || FindCopy(source, *carried) == nullptr)
+    return committed.has_leader_epoch || (committed.has_changed && !is_at_source);
+  return committed.offset != carried->target &&
+         (committed.has_leader_epoch || committed.has_changed || committed.offset > carried->highest);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,58 @@
+// What applications have at the source besides records and offsets, and what the target has of it. Plain data.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "audit/move_step.h"
+#include "log/base/topic_partition.h"
+#include "session/wire/messages/describe_acls.h"
+#include "tools/mirror/move/kafka_tools.h"
+#include "tools/mirror/topics/copied_settings.h"
+
+namespace slipstream {
+
+struct MovingTopic {
+  std::string copy_name;
+  bool is_linked = false;  // promote will give it its settings and replicas
+  bool began_late = false;
+  std::optional<DescribedSettings> source_settings, copy_settings;
+  size_t source_replicas = 0;                              // of the partition with the fewest
+  std::map<int32_t, std::vector<BrokerId>> copy_replicas;  // empty: the copy does not exist yet
+  std::optional<std::chrono::seconds> written_within;      // nullopt: the source has no recent record
+};
+
+// A group has read the source's copy of a topic of the target. No mirror carries that offset back to the original.
+struct ReturningOffset {
+  TopicPartition original;
+  Offset place;
+  int64_t repeated = 0;  // the offsets before `place` that the group would read there
+};
+
+struct MovingGroup {
+  bool is_share_group = false;
+  bool has_members = false;  // at the source
+  int64_t repeated = 0;      // the most records that it reads again, since its place in the copy is not exact
+  std::vector<ReturningOffset> returning;
+};
+
+using AclsOfCluster = std::optional<std::vector<DescribeAclsResource>>;  // nullopt: it has no authorizer
+
+struct MoveFacts {
+  KafkaTools source, target;
+  std::map<std::string, MovingTopic> topics;  // by the source's names
+  std::map<std::string, MovingGroup> groups;  // that read them
+  std::set<std::string> chosen_settings;      // by --topic-config
+  std::set<BrokerId> links;                   // brokers of the target that get no replicas
+  std::map<BrokerId, std::string> racks;      // of its other brokers
+  size_t new_replicas = 0;                    // that the mirror will create a copy with; 0: not known
+  AclsOfCluster source_acls, target_acls;
+  std::vector<MoveStep> unchecked;  // one for each question that a cluster has left open
+};
+
+}  // namespace slipstream

@@ -1,0 +1,23 @@
+// Finds where groups continue in the target's own topics, if two clusters mirror each other under other names.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "fetcher/client/partition_reader.h"
+#include "session/admin/admin.h"
+#include "tools/mirror/move/move_facts.h"
+#include "tools/mirror/notes/mirror_checkpoint.h"
+
+namespace slipstream {
+
+// Translates an offset of a copy back. The result may repeat records, and skips none. nullopt: the offset is older than
+// the checkpoint's pairs. Pure.
+std::optional<Offset> PlaceInOriginal(const MirrorCheckpoint& checkpoint, Offset in_copy);
+
+// Fills MovingGroup::returning for `groups` of the source. `originals` reads the target, whose metadata has all topics.
+// The arguments outlive the call.
+asio::awaitable<absl::Status> AddReturningOffsets(Admin& source, Admin& target, PartitionReader& originals,
+                                                  const std::vector<FetchedOffsetsOfGroup>& groups, MoveFacts& facts);
+
+}  // namespace slipstream

@@ -1,0 +1,158 @@
+#include "tools/mirror/position/failback.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+#include <vector>
+
+#include "audit/shell_quote.h"
+#include "fetcher/client/same_topic.h"
+#include "log/base/status.h"
+#include "log/base/trouble.h"
+#include "log/deletion_settings.h"
+#include "tools/mirror/notes/provenance.h"
+#include "tools/mirror/position/failback_position.h"
+#include "tools/mirror/position/open_question.h"
+#include "tools/mirror/position/same_offsets.h"
+#include "tools/mirror/topics/setting_changes.h"
+
+namespace slipstream {
+
+Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
+                   const MirrorNotices& notice)
+    : config_(config),
+      clusters_(clusters),
+      readers_(readers),
+      notice_(notice),
+      source_(owner, config.source.client, clusters.source(), "source"),
+      opposite_checkpoints_(owner, config.source, clusters.target(), clusters.source(), no_notice_),
+      read_ended_(owner.io().get_executor()),
+      uncopied_(config.uncopied_dir) {}
+
+asio::awaitable<absl::Status> Failback::ReadOppositeCheckpoints() {
+  if (std::exchange(is_reading_, true)) {
+    co_await read_ended_.Wait();
+    co_return opposite_read_;
+  }
+  opposite_read_ = co_await opposite_checkpoints_.Read();
+  is_reading_ = false;
+  read_ended_.NotifyAll();
+  co_return opposite_read_;
+}
+
+void Failback::ReportWait(const TopicPartition& partition, const absl::Status& why) {
+  if (absl::IsCancelled(why) || !reported_.insert(std::string(why.message())).second) return;
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.ToString(), " waits: ", why.message(), "; trying again"),
+           .partitions = {partition}});
+}
+
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(const MirroredPartition& partition,
+                                                                                Offset noted) {
+  const TopicPartition from = partition.source, to = partition.target;
+  const Uuid source_id = partition.source_topic_id, target_id = partition.target_topic_id.value_or(Uuid{});
+  if (!reads_notes_ || config_.names.GetsPrefix(from.topic)) co_return std::nullopt;
+  if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
+  const MirrorCheckpoint* const there = opposite_checkpoints_.Find(from);
+  // Of both directions, the one that was copied last has the later offsets.
+  if (there == nullptr || there->next.target <= noted || AreDifferentTopics(there->target_topic_id, source_id) ||
+      AreDifferentTopics(there->source_topic_id, target_id))
+    co_return std::nullopt;
+  absl::StatusOr<std::optional<MirrorPosition>> back =
+      co_await FindFailbackPosition(readers_.source, from, readers_.target, to, *there);
+  if (!back.ok()) ReportWait(from, back.status());
+  co_return back;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUpAfterLink(
+    const MirroredPartition& partition) {
+  const TopicPartition from = partition.source;
+  ExactCopyCaller caller;
+  caller.on_open = [&](const absl::Status& why) { ReportWait(from, why); };
+  caller.may_be_compacted = [&] { return MayBeCompacted(from.topic); };
+  caller.was_linked = [&]() -> asio::awaitable<absl::StatusOr<bool>> {
+    if (!reads_notes_ || config_.names.GetsPrefix(from.topic)) co_return false;
+    const absl::StatusOr<TopicOwners> copies = co_await ReadCopiesByLinks(source_, clusters_.target().cluster_id);
+    if (!copies.ok()) ReportWait(from, copies.status());
+    if (!copies.ok()) co_return copies.status();
+    co_return copies->contains(from.topic) && copies->at(from.topic) == partition.target.topic;
+  };
+  co_return co_await FindExactCopy(readers_.source, from, readers_.target, partition.target, caller);
+}
+
+asio::awaitable<bool> Failback::MayBeCompacted(std::string topic) {
+  if (const auto known = are_compacted_.find(topic); known != are_compacted_.end()) co_return known->second;
+  std::vector<std::string> names(1, topic);
+  const absl::StatusOr<SettingsByTopic> described = co_await ReadSettingsOf(source_, std::move(names));
+  if (!described.ok() || !described->contains(topic)) co_return true;
+  const DescribedSettings& settings = described->at(topic);
+  const auto policy = settings.find(kCleanupPolicy);
+  co_return are_compacted_[topic] = policy == settings.end() || IsCompacting(policy->second.value.value_or(""));
+}
+
+asio::awaitable<absl::StatusOr<KeptRecords>> Failback::Keep(TopicPartition source, UncopiedRange range) {
+  const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(readers_.target, range);
+  if (absl::IsFailedPrecondition(kept.status()))
+    co_return Restate(
+        kept.status(), absl::StatusCode::kFailedPrecondition,
+        absl::StrCat("the records that were never copied cannot be kept in a file: ", kept.status().message(),
+                     "; they are still in the target's log, and nothing is copied after them; solve that, or name ",
+                     "another directory with --uncopied-dir"));
+  if (!kept.ok()) ReportWait(source, kept.status());
+  if (!kept.ok()) co_return kept.status();
+  const absl::StatusOr<Offset> end_now = co_await readers_.target.ReplicatedEndOf(range.partition);
+  if (!end_now.ok()) co_return end_now.status();
+  if (*end_now == range.end) co_return *kept;
+  const absl::Status grows = absl::UnavailableError("somebody still writes to the target");
+  ReportWait(source, grows);
+  co_return grows;  // the next search keeps the rest
+}
+
+asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& partition, MirrorPosition position) {
+  const TopicPartition name = partition.source;
+  const UncopiedRange range{.cluster_id = clusters_.target().cluster_id,
+                            .partition = partition.target,
+                            .other_name = name.topic,
+                            .topic_id = partition.target_topic_id.value_or(Uuid{}),
+                            .start = position.ahead_from,
+                            .end = position.target_end,
+                            .lost_commits = position.lost_commits};
+  if (position.unproven_from >= Offset{0}) {
+    UncopiedRange unproven = range;
+    unproven.start = position.unproven_from;
+    unproven.unproven_to = position.ahead_from;
+    const absl::StatusOr<KeptRecords> apart = co_await Keep(name, std::move(unproven));
+    if (!apart.ok()) co_return apart.status();
+    notice_({.kind = NoticeKind::kPartition,
+             .severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(name.ToString(), ": ", apart->records, apart->records == 1 ? " record" : " records",
+                                  " of the target may never have been copied: the source has removed offsets ",
+                                  position.unproven_from.value, " to ", position.ahead_from.value - 1,
+                                  ". The target keeps them, and so does ",
+                                  (apart->log_dir / partition.target.ToString()).string()),
+             .partitions = {name}});
+    if (range.start == range.end) co_return absl::OkStatus();
+  }
+  const absl::StatusOr<KeptRecords> kept = co_await Keep(name, range);
+  if (!kept.ok()) co_return kept.status();
+  notice_({.kind = NoticeKind::kPartition,
+           .text = absl::StrCat(name.ToString(), ": ", kept->records,
+                                kept->records == 1 ? " record of the target was" : " records of the target were",
+                                " never copied, ", DescribeUncopied(position), "; the target keeps them, and so does ",
+                                (kept->log_dir / partition.target.ToString()).string()),
+           .partitions = {name}});
+  if (!reported_.insert(kept->log_dir.string()).second) co_return absl::OkStatus();
+  const std::map<BrokerId, Endpoint>& brokers = clusters_.source().brokers;
+  const bool has_login = config_.source.client.security.protocol != SecurityProtocol::kPlaintext;
+  notice_({.kind = NoticeKind::kPartition,
+           .text = absl::StrCat("to write such records to the source too: slipstream produce --bootstrap-server ",
+                                brokers.empty() ? "SOURCE" : QuoteForShell(brokers.begin()->second.ToString()),
+                                " --from-log-dir ", QuoteForShell(kept->log_dir.string()),
+                                has_login ? " --config FILE  # with the TLS and SASL settings for the source" : ""),
+           .partitions = {name}});
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream

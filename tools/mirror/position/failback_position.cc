@@ -1,0 +1,108 @@
+#include "tools/mirror/position/failback_position.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "fetcher/client/committed_batches.h"
+#include "log/base/status.h"
+#include "tools/mirror/position/position_by_checkpoint.h"
+#include "tools/mirror/position/repair_header.h"
+
+namespace slipstream {
+namespace {
+
+struct WrittenByMirror {
+  Offset end;
+  int64_t tombstones = 0;  // of a repair that was killed, which are no copies
+};
+
+// Returns true if another producer's batch lies where the checkpoint has the mirror's last one. The copy has lost
+// records then, and clients' records have taken their offsets.
+asio::awaitable<absl::StatusOr<bool>> HasOthersBeforeCheckpoint(PartitionReader& reader, TopicPartition partition,
+                                                                const MirrorCheckpoint& checkpoint) {
+  if (checkpoint.producer.base_sequence <= 0) co_return false;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
+  if (end < checkpoint.next.target) co_return false;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<ProducerStamp> last,
+                           co_await ReadNextProducer(reader, std::move(partition), checkpoint.next.target));
+  co_return last.has_value() && last->producer_id != checkpoint.producer.producer_id;
+}
+
+// Returns what the mirror has written after its checkpoint.
+asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterCheckpoint(PartitionReader& reader, TopicPartition partition,
+                                                                     Offset start, ProducerStamp producer) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
+  CommittedBatches batches(reader, std::move(partition), start);
+  WrittenByMirror written{start};
+  while (written.end < end) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) {
+      // An open transaction is a client's. Other offsets without a batch have lost theirs to compaction.
+      if (!batches.IsOpenBelow(end)) written.end = end;
+      break;
+    }
+    const RecordBatchView batch = next->view;
+    if (batch.producer_id() != producer.producer_id || batch.base_offset() > written.end) break;
+    if (batch.producer_epoch() != producer.producer_epoch) {
+      bool is_repair = batch.record_count() == 0;  // in doubt, more records of the old source count as never copied
+      SLIP_CO_RETURN_IF_ERROR(
+          batches.VisitRecords([&](const Record& record) { is_repair = IsRepairTombstone(record); }));
+      if (is_repair) written.tombstones += batch.next_offset() - written.end;
+    }
+    written.end = batch.next_offset();
+  }
+  co_return written;
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<bool>> HasRecords(PartitionReader& reader, TopicPartition partition, Offset start,
+                                                 Offset end) {
+  CommittedBatches batches(reader, std::move(partition), start);
+  for (Offset at = start; at < end;) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) {
+      const absl::Status none_is_open = batches.CheckNoneIsOpenBelow(end);
+      if (!none_is_open.ok()) co_return none_is_open;
+      break;
+    }
+    if (next->view.base_offset() >= end) break;  // it came since
+    if (next->is_visible && next->view.record_count() > 0) co_return true;
+    at = next->view.next_offset();
+  }
+  co_return false;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindFailbackPosition(
+    PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to, MirrorCheckpoint there) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
+  if (target_end < there.next.source) co_return std::nullopt;
+  MirrorPosition position{.source_next = source_start, .last_epoch = {}, .target_end = target_end, .producer = {}};
+  position.is_jump = true;
+  Offset common_end = there.next.source;  // in the target
+  if (source_start > there.next.target) {
+    position.has_gap = true;  // nobody knows how many of the deleted records were copied from the target
+  } else {
+    SLIP_CO_ASSIGN_OR_RETURN(const bool has_lost, co_await HasOthersBeforeCheckpoint(source, from, there));
+    if (has_lost) co_return std::nullopt;
+    SLIP_CO_ASSIGN_OR_RETURN(const WrittenByMirror written,
+                             co_await ReadAfterCheckpoint(source, from, there.next.target, there.producer));
+    const absl::StatusOr<CountedPlace> place =
+        co_await CountCopied(target, to, there.next.source, written.end - there.next.target - written.tombstones);
+    if (absl::IsOutOfRange(place.status())) co_return std::nullopt;
+    if (!place.ok()) co_return place.status();
+    position.source_next = written.end;
+    common_end = place->next;
+  }
+  const Offset rest = std::max(common_end, target_start);  // the target may have deleted some of its own records
+  SLIP_CO_ASSIGN_OR_RETURN(const bool has_more, co_await HasRecords(target, to, rest, target_end));
+  if (has_more) {
+    position.question = OpenQuestion::kAhead;
+    position.ahead_from = rest;
+  }
+  co_return position;
+}
+
+}  // namespace slipstream

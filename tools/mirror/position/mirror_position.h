@@ -1,0 +1,83 @@
+// Where the copy of a partition continues, or what has to be asked first. Plain data.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <cstdint>
+#include <vector>
+
+#include "log/base/offset.h"
+#include "log/record/record_batch.h"
+#include "tools/mirror/notes/mirror_checkpoint.h"
+
+namespace slipstream {
+
+// Cases in which guessing could lose or double records. The user answers with --start-at.
+enum class OpenQuestion : uint8_t {
+  kNone,
+  kNoPlace,             // the target's last records are not in the source, or in several places
+  kNewTopic,            // the source's topic was deleted and created again
+  kOtherRecords,        // the same, or the source has lost records: it has neither ids nor epochs that tell which
+  kSourceLostRecords,   // which were copied already
+  kOthersWrote,         // to the target's partition
+  kTargetLacksRecords,  // before others that were copied
+  kAhead,               // in a failback: the target has records that were never copied
+};
+
+// Why the position of a partition has to be found again.
+struct LostPosition {
+  absl::Status why;                             // for the status; OK: nothing has failed
+  OpenQuestion question = OpenQuestion::kNone;  // the search answers or asks it
+  Offset lost_from;                             // with it: where the source's log differs from the copy; -1: unknown
+  bool must_compare = false;                    // last records, even if the topic ids agree
+  bool must_jump = false;                       // the target has forgotten the producer
+  bool is_fenced = false;                       // another mirror has copied since, and has written a newer checkpoint
+  bool has_batches_in_doubt = false;            // they were sent, and may lie anywhere in the target's log
+};
+
+// A transaction that begins before the common end of a failback, and that only the old source has committed.
+struct LostCommit {
+  int64_t producer_id = -1;
+  Offset first_offset;
+};
+
+// Invariants, whatever the clusters have sent:
+// 1. A position that breaks the pairs is a jump.
+// 2. Doubled records, records that may be doubled, and has_own_behind break the pairs.
+// 3. After a gap the last epoch is unknown. If the gap's start is known, the position is a jump.
+// 4. An empty target has no last epoch, and no pairs to break.
+// 5. With kAhead the position is a jump, and ahead_from lies below target_end, or there are unproven records.
+struct MirrorPosition {
+  Offset source_next;      // the first record to copy
+  LeaderEpoch last_epoch;  // of the batch before it; -1: unknown
+  Offset target_end;       // where that record goes
+  ProducerStamp producer;  // of the target's last batch, with the next sequence; id -1: none is known
+  // The record does not follow from the target's last one: the producer must begin a new epoch.
+  bool is_jump = false;
+  bool is_empty = false;  // the target has no records, and all of the source's are copied
+  bool has_gap = false;   // the source has deleted the records before source_next, perhaps before they were copied,
+  Offset gap_start;       // from here on; -1: unknown
+  // The checkpoint's older pairs say nothing about offsets between them and this place.
+  bool breaks_pairs = false;
+  // Consumers may see records twice: the source has deleted some that had to be counted, so the place may be too early.
+  bool may_double = false;
+  int64_t doubled = 0;  // records that the target has twice, because its leader had forgotten who writes them
+  int64_t foreign = 0;  // others' records after the checkpoint; if logs were compared, 1 if the last may be another's
+  int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
+  Offset ahead_from;    // with kAhead: where the target's own records begin
+  // With kAhead, after a link.
+  Offset unproven_from;  // the source may have had the records from here to ahead_from, or not; -1: there are none
+  std::vector<LostCommit> lost_commits;  // the oldest first
+  bool has_only_lost_commits = false;    // consumers see no record from ahead_from on
+  bool has_own_end = false;              // no mirror has written the target's last records
+  OpenQuestion question = OpenQuestion::kNone;
+  // With kOthersWrote: the mirror has written after them, so the last records prove nothing.
+  bool has_own_behind = false;
+  ChosenPlace chosen = ChosenPlace::kNone;  // by --start-at
+  bool is_unmatched = false;  // the target has records, and neither a note nor the source shows that they are copies
+  Timestamp common_at;  // of the last record that both logs have, if this direction has no checkpoint; -1: unknown
+
+  void CheckInvariants() const;
+};
+
+}  // namespace slipstream

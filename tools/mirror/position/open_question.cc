@@ -1,0 +1,97 @@
+#include "tools/mirror/position/open_question.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "log/base/check.h"
+#include "tools/mirror/advice.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kTroubleshooting[] = "docs/operate/troubleshooting.md";
+constexpr size_t kLostCommitsNamedMax = 20;
+
+std::string Describe(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target) {
+  const int64_t next = position.source_next.value, end = position.target_end.value;
+  switch (position.question) {
+    case OpenQuestion::kNone: break;
+    case OpenQuestion::kNoPlace:
+      return absl::StrCat("the last records of the target's ", target.ToString(), " are not in the source's ",
+                          source.ToString(), ", or are there several times; the target's log ends at offset ", end);
+    case OpenQuestion::kNewTopic:
+      return absl::StrCat("topic ", source.topic, " was deleted and created again at the source");
+    case OpenQuestion::kOtherRecords:
+      return absl::StrCat("topic ", source.topic, " was deleted and created again at the source, or the source lost ",
+                          "records that were copied already: its log differs from the copy at or below offset ", next);
+    case OpenQuestion::kSourceLostRecords:
+      return absl::StrCat(
+          "the source lost records that were copied already: its log differs from the copy from offset ", next, " on");
+    case OpenQuestion::kOthersWrote:
+      return absl::StrCat("something else has written to the target's ", target.ToString(),
+                          " since its records were copied up to offset ", next, " of the source");
+    case OpenQuestion::kTargetLacksRecords:
+      return absl::StrCat("the target's ", target.ToString(), " has lost records before others that were copied: ",
+                          "its topic was created again, or a replica without them became the leader");
+    case OpenQuestion::kAhead: break;  // see DescribeAhead
+  }
+  return "";
+}
+
+// After a failover. No advice to delete anything: these records may be nowhere else.
+std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
+  std::string records;
+  if (!position.lost_commits.empty())
+    records = absl::StrCat("that were never copied: ", DescribeUncopied(position));
+  else if (position.ahead_from < position.target_end)
+    records = absl::StrCat("from offset ", position.ahead_from.value, " to ", position.target_end.value - 1,
+                           " that were never copied");
+  if (position.unproven_from >= Offset{0})
+    absl::StrAppend(&records, records.empty() ? "" : ", and ", "from offset ", position.unproven_from.value, " to ",
+                    position.ahead_from.value - 1, " that may never have been copied");
+  return absl::StrCat("the target's ", target.ToString(), " has records ", records,
+                      ". After a failover, --start-at common-end keeps them and resumes at offset ",
+                      position.source_next.value, " of the source; if source and target are swapped, exchange them");
+}
+
+}  // namespace
+
+std::string DescribeUncopied(const MirrorPosition& position) {
+  std::string text;
+  if (!position.has_only_lost_commits)
+    text = absl::StrCat("offsets ", position.ahead_from.value, " to ", position.target_end.value - 1);
+  const size_t count = position.lost_commits.size();
+  if (count == 0) return text;
+  absl::StrAppend(&text, text.empty() ? "" : ", and ", count, count == 1 ? " transaction" : " transactions",
+                  " that only the target has committed (");
+  for (size_t i = 0; i < std::min(count, kLostCommitsNamedMax); ++i)
+    absl::StrAppend(&text, i == 0 ? "" : ", ", "producer ", position.lost_commits[i].producer_id, " from offset ",
+                    position.lost_commits[i].first_offset.value);
+  if (count > kLostCommitsNamedMax) absl::StrAppend(&text, ", and ", count - kLostCommitsNamedMax, " more");
+  return text + ")";
+}
+
+std::string DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
+                             const ClusterMetadata& target_cluster) {
+  SLIP_CHECK(position.question != OpenQuestion::kNone);
+  if (position.question == OpenQuestion::kAhead) return DescribeAhead(position, target);
+  const std::string what = Describe(position, source, target);
+  if (position.question == OpenQuestion::kNewTopic || position.question == OpenQuestion::kOtherRecords)
+    return absl::StrCat(what, "; --start-at '", source.topic, "=beginning' appends the new topic to the copy; or ",
+                        HowToCopyAgain(target.topic, target_cluster));
+  if (position.question == OpenQuestion::kTargetLacksRecords)
+    return absl::StrCat(what, "; --start-at common-end resumes at offset ", position.source_next.value,
+                        " without them; or ", HowToCopyAgain(target.topic, target_cluster));
+  if (position.question == OpenQuestion::kNoPlace)
+    return absl::StrCat(what, ". These records may be nowhere else: check that source and target are not swapped. ",
+                        "Only if they are copies, --start-at '", source.topic,
+                        "=beginning' appends the source's records, in a compacted topic with --confirm-direction ",
+                        source.topic, ": see ", kTroubleshooting);
+  const char* const unless_moved =
+      position.question == OpenQuestion::kOthersWrote ? "After a failover, exchange source and target; otherwise " : "";
+  return absl::StrCat(what, ". ", unless_moved, "--start-at common-end resumes at offset ", position.source_next.value,
+                      " and appends to the target: see ", kTroubleshooting);
+}
+
+}  // namespace slipstream

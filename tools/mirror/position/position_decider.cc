@@ -1,0 +1,322 @@
+#include "tools/mirror/position/position_decider.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+#include "log/base/check.h"
+#include "log/base/status.h"
+#include "tools/mirror/position/open_question.h"
+#include "tools/mirror/position/position_by_checkpoint.h"
+#include "tools/mirror/position/position_finder.h"
+#include "tools/mirror/position/repair_header.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kLogComparisonsAtOnce = 100;
+
+bool KeepsRecords(PositionFinding finding) {
+  return finding == PositionFinding::kSameOffsets || finding == PositionFinding::kRepaired ||
+         finding == PositionFinding::kCompared;
+}
+
+}  // namespace
+
+PositionDecider::PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
+                                 CheckpointKeeper& checkpoints, const MirrorNotices& notice)
+    : tasks_(owner),
+      config_(config),
+      clusters_(clusters),
+      checkpoints_(checkpoints),
+      notice_(notice),
+      readers_{{owner.io(), config.source.client, clusters.source(), "source"},
+               {owner.io(), config.target.client, clusters.target(), "target"}},
+      uncommitted_source_(owner.io(), config.source.client, clusters.source(), "source", ReadMode::kAllRecords),
+      failback_(tasks_, config, clusters, readers_, notice) {
+  tasks_.CloseOnCancel(readers_.source);
+  tasks_.CloseOnCancel(readers_.target);
+  tasks_.CloseOnCancel(uncommitted_source_);
+  const auto warn = [this](const std::string& line) {
+    notice_({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
+  };
+  readers_.source.OnHeldBack(warn);
+  readers_.target.OnHeldBack(warn);
+}
+
+void PositionDecider::ChangeNothing(bool source_has_notes) {
+  changes_nothing_ = true;
+  if (!source_has_notes) failback_.ReadNoNotes();
+}
+
+void PositionDecider::LoadCheckpoint(SearchedPartition& searched) {
+  MirroredPartition& partition = searched.partition;
+  checkpoints_.Load(partition);
+  const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition);
+  if (checkpoint == nullptr) return;
+  if (AreDifferentTopics(checkpoint->target_topic_id, partition.target_topic_id.value_or(Uuid{}))) {
+    searched.deleted_copy = *checkpoint;
+    return checkpoints_.Discard(partition);
+  }
+  if (AreDifferentTopics(checkpoint->source_topic_id, partition.source_topic_id))
+    searched.question = OpenQuestion::kNewTopic;
+  if (checkpoint->source_topic_id.IsZero() || partition.source_topic_id.IsZero()) searched.must_compare = true;
+}
+
+asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::DecideByEnds(
+    std::vector<PositionSearch> searches) {
+  std::vector<TopicPartition> here, there;
+  for (const PositionSearch& search : searches) {
+    here.push_back(search.of->partition.source);
+    there.push_back(search.of->partition.target);
+  }
+  PartitionReader::Offsets target_ends;
+  const auto ask_target = [&]() -> asio::awaitable<void> {
+    target_ends = co_await readers_.target.ReplicatedEndsOf(std::move(there));
+  };
+  TaskGroup target(tasks_);  // while the source is asked
+  target.Spawn(ask_target());
+  const PartitionReader::Offsets source_starts = co_await readers_.source.StartsOf(here);
+  const PartitionReader::Offsets source_ends = co_await readers_.source.EndsOf(std::move(here));
+  co_await target.WaitForAll();
+  // Records without a checkpoint may be those of a mirror whose checkpoints somebody has deleted.
+  for (const PositionSearch& search : searches)
+    if (checkpoints_.Find(search.of->partition) == nullptr &&
+        target_ends.at(search.of->partition.target).value_or(Offset{0}) > Offset{0})
+      EndFirstStart();
+  std::vector<std::optional<MirrorPosition>> positions;
+  for (const PositionSearch& search : searches) {
+    const MirroredPartition& partition = search.of->partition;
+    const absl::StatusOr<Offset>& start = source_starts.at(partition.source);
+    const absl::StatusOr<Offset>& end = source_ends.at(partition.source);
+    const absl::StatusOr<Offset>& target_end = target_ends.at(partition.target);
+    std::optional<MirrorPosition>& position = positions.emplace_back();
+    search.of->ends = std::nullopt;
+    if (!start.ok() || !end.ok() || !target_end.ok() || search.of->question != OpenQuestion::kNone) continue;
+    search.of->ends = EndsOfBothLogs{*start, *end, *target_end};
+    if ((search.of->must_compare || search.of->has_batches_in_doubt) && *target_end > Offset{0}) continue;
+    if (const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition)) {
+      position = PositionFromEnds(*checkpoint, *search.of->ends);
+    } else if (*target_end == Offset{0}) {
+      const StartAnswers answers = AnswersFor(partition);
+      if (answers.ForNewCopy() == nullptr && !answers.CannotTellWhereToBegin())
+        position = {.source_next = *start, .last_epoch = {}, .target_end = {0}, .producer = {}, .is_empty = true};
+    }
+  }
+  co_return positions;
+}
+
+asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(PositionSearch search) {
+  MirroredPartition& partition = search.of->partition;
+  PositionEvidence evidence;
+  evidence.source = partition.source;
+  if (const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition)) evidence.checkpoint = *checkpoint;
+  const std::optional<EndsOfBothLogs> ends = std::exchange(search.of->ends, std::nullopt);
+  if (evidence.checkpoint && ends && LooksLikeOutdatedCheckpoint(*evidence.checkpoint, *ends)) {
+    SLIP_CO_RETURN_IF_ERROR(co_await GatherAfterKill(partition, *ends, evidence));
+    evidence.must_compare = search.of->must_compare && search.of->question == OpenQuestion::kNone;
+  }
+  PositionChoice choice;
+  for (;;) {
+    SLIP_CO_ASSIGN_OR_RETURN(choice, ChoosePosition(evidence));
+    if (choice.needs == PositionFinding::kNone) break;
+    SLIP_CHECK(evidence.lacks(choice.needs));
+    if (KeepsRecords(choice.needs)) {
+      SLIP_CO_RETURN_IF_ERROR(co_await GatherInTurn(search, choice, evidence));
+    } else {
+      SLIP_CO_RETURN_IF_ERROR(co_await Gather(search, choice, evidence));
+    }
+    evidence.gathered = choice.needs;
+    if (evidence.gathered < PositionFinding::kLastRecords)  // a reason may come up until the end of the copy is known
+      evidence.must_compare = search.of->must_compare && search.of->question == OpenQuestion::kNone;
+  }
+  MirrorPosition& position = choice.position;
+  if (changes_nothing_) co_return position;
+
+  SLIP_CO_ASSIGN_OR_RETURN(position.common_at, co_await FindCommonTime(partition, choice));
+  if (choice.answer)
+    notice_({.kind = NoticeKind::kPartition,
+             .text = absl::StrCat(partition.source.ToString(), " is copied from offset ", position.source_next.value,
+                                  " on, as --start-at says"),
+             .partitions = {partition.source}});
+  if (position.producer.producer_id < 0 && position.target_end > Offset{0})  // its records have expired
+    SLIP_CO_RETURN_IF_ERROR(co_await checkpoints_.RenewProducerIdFor(partition));
+  co_return position;
+}
+
+asio::awaitable<absl::Status> PositionDecider::GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
+                                                               PositionEvidence& evidence) {
+  absl::StatusOr<std::optional<MirrorPosition>> failback;
+  const auto look_up = [&]() -> asio::awaitable<void> {
+    failback = co_await failback_.LookUp(partition, evidence.checkpoint->next.source);
+  };
+  TaskGroup beside(tasks_.io());
+  beside.Spawn(look_up());
+  const absl::StatusOr<std::optional<MirrorPosition>> noted = co_await FindPositionAfterOutdatedCheckpoint(
+      tasks_.io(), readers_.source, partition.source, readers_.target, partition.target, *evidence.checkpoint, ends);
+  co_await beside.WaitForAll();
+  SLIP_CO_ASSIGN_OR_RETURN(evidence.failback, failback);
+  evidence.gathered = PositionFinding::kFailback;
+  if (evidence.failback) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, noted);
+  if (evidence.noted) evidence.gathered = PositionFinding::kNoted;
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> PositionDecider::GatherInTurn(PositionSearch search, const PositionChoice& choice,
+                                                            PositionEvidence& evidence) {
+  if (turns_taken_ < kLogComparisonsAtOnce) {
+    ++turns_taken_;
+  } else {
+    AsyncEvent turn(tasks_.io().get_executor());
+    awaiting_turn_.push_back(&turn);
+    co_await turn.Wait();
+  }
+  const absl::Status gathered = co_await Gather(search, choice, evidence);
+  if (awaiting_turn_.empty()) {
+    --turns_taken_;
+  } else {
+    awaiting_turn_.front()->NotifyAll();  // which passes this turn on
+    awaiting_turn_.pop_front();
+  }
+  co_return gathered;
+}
+
+asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, const PositionChoice& choice,
+                                                      PositionEvidence& evidence) {
+  const MirroredPartition& partition = search.of->partition;
+  const TopicPartition from = partition.source, to = partition.target;
+  PartitionReader &source = readers_.source, &target = readers_.target;
+  const std::optional<MirrorCheckpoint>& checkpoint = evidence.checkpoint;
+  switch (choice.needs) {
+    case PositionFinding::kNone: break;
+    case PositionFinding::kFailback: {
+      const Offset noted = checkpoint ? checkpoint->next.source : Offset{};
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.failback, co_await failback_.LookUp(partition, noted));
+      break;
+    }
+    case PositionFinding::kNoted: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.noted,
+                               co_await FindPositionByCheckpoint(source, from, target, to, *checkpoint));
+      break;
+    }
+    case PositionFinding::kSameOffsets: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.same_offsets, co_await failback_.LookUpAfterLink(partition));
+      break;
+    }
+    case PositionFinding::kRepaired: {
+      const std::string copy_id =
+          RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, partition.source_topic_id);
+      const ProducerStamp noted = checkpoint ? checkpoint->producer : ProducerStamp{};
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.repaired,
+                               co_await FindRepairedPosition(source, from, target, to, copy_id, noted));
+      break;
+    }
+    case PositionFinding::kCompared: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.compared, co_await CompareLogs(source, uncommitted_source_, from, target, to));
+      break;
+    }
+    case PositionFinding::kLastRecords: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.last_records, co_await CompareLastRecords(partition, choice.position));
+      break;
+    }
+    case PositionFinding::kSourceEpoch: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.source_epoch, co_await source.LeaderEpochOf(from));
+      break;
+    }
+    case PositionFinding::kEpochEnd: {
+      const LeaderEpoch epoch = LastCopiedEpoch(*checkpoint, choice.position);
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.epoch_end, co_await source.EndOfEpoch(from, epoch));
+      break;
+    }
+    case PositionFinding::kKnown: co_return GatherKnown(search, choice, evidence);
+    case PositionFinding::kAskedOffsets: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.asked, co_await PrepareAnswer(partition, choice));
+      break;
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<Sameness>> PositionDecider::CompareLastRecords(const MirroredPartition& partition,
+                                                                              const MirrorPosition& position) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto source,
+                           co_await ReadLastCommitted(readers_.source, partition.source, position.source_next));
+  const auto copy = co_await ReadLastCommitted(readers_.target, partition.target, position.target_end);
+  if (absl::IsPermissionDenied(copy.status())) co_return Sameness::kUnproved;
+  if (!copy.ok()) co_return copy.status();
+  // A compacted target refuses records without a key, so they were left out.
+  if (source && source->print.key == 0 && *copy && (*copy)->print.key != 0) co_return Sameness::kUnproved;
+  co_return CompareContents(*copy, source);
+}
+
+absl::Status PositionDecider::GatherKnown(PositionSearch search, const PositionChoice& choice,
+                                          PositionEvidence& evidence) {
+  const SearchedPartition& searched = *search.of;
+  if (choice.is_unproved && !std::exchange(has_reported_unproved_, true))
+    notice_({.text = absl::StrCat(evidence.source.ToString(),
+                                  ": the last copied record cannot be compared with the source's, ",
+                                  "so nothing proves that the topic is still the same; copying resumes")});
+  if (!search.is_newest()) return absl::UnavailableError("another search has begun");
+  if (!choice.follows_checkpoint) checkpoints_.Discard(searched.partition);
+  evidence.question = searched.question;
+  evidence.lost_from = searched.lost_from;
+  // A checkpoint that fits was made for the new topic, before the metadata had its id.
+  if (const std::optional<MirrorCheckpoint>& deleted = searched.deleted_copy;
+      deleted && CompareWithCheckpoint(*deleted, choice.position.target_end, choice.position.producer).what !=
+                     SinceCheckpoint::kCopied)
+    evidence.deleted_copy_of = deleted->producer.producer_id;
+  evidence.are_checkpoints_read = checkpoints_.are_read() || changes_nothing_;
+  evidence.answers = AnswersFor(searched.partition);
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<AskedOffsets>> PositionDecider::PrepareAnswer(const MirroredPartition& partition,
+                                                                             const PositionChoice& choice) {
+  if (choice.position.question == OpenQuestion::kAhead && !changes_nothing_)
+    SLIP_CO_RETURN_IF_ERROR(co_await failback_.KeepUncopied(partition, choice.position));
+  AskedOffsets asked;
+  SLIP_CO_ASSIGN_OR_RETURN(asked.start, co_await readers_.source.StartOf(partition.source));
+  SLIP_CO_ASSIGN_OR_RETURN(asked.end, co_await readers_.source.EndOf(partition.source));
+  if (choice.answer->place != StartPlace::kTime) co_return asked;
+  const Timestamp time{std::max<int64_t>(0, choice.answer->value)};
+  SLIP_CO_ASSIGN_OR_RETURN(asked.at_time, co_await readers_.source.OffsetAt(partition.source, time));
+  co_return asked;
+}
+
+asio::awaitable<absl::StatusOr<Timestamp>> PositionDecider::FindCommonTime(const MirroredPartition& partition,
+                                                                           const PositionChoice& choice) {
+  const MirrorPosition& position = choice.position;
+  const bool is_taken_over = !choice.follows_checkpoint && position.question == OpenQuestion::kNone &&
+                             EvidenceIn(position) == CopyEvidence::kCopy;
+  const bool may_skip = position.has_gap || (choice.answer && choice.answer->place != StartPlace::kCommonEnd);
+  if (!is_taken_over || may_skip || position.unproven_from >= Offset{0}) co_return Timestamp{};
+
+  const Offset common_end = position.ahead_from >= Offset{0} ? position.ahead_from : position.target_end;
+  const auto last = co_await ReadLastCommitted(readers_.target, partition.target, common_end);
+  if (IsRetriable(last.status())) co_return last.status();
+  co_return last.ok() && last->has_value() ? (*last)->print.timestamp : Timestamp{};
+}
+
+StartAnswers PositionDecider::AnswersFor(const MirroredPartition& partition) const {
+  StartAnswers answers{.is_first_start = is_first_start_,
+                       .has_copied = partition.copied_to >= Offset{0},
+                       .are_checkpoints_refused = checkpoints_.store().is_refused()};
+  if (const StartAt* const start = FindStart(config_.start_at, partition.source)) answers.start = *start;
+  if (const StartAt* const end = FindCommonEnd(config_.start_at, partition.source)) answers.common_end = *end;
+  return answers;
+}
+
+std::string PositionDecider::DescribeQuestionOf(const MirroredPartition& partition,
+                                                const MirrorPosition& position) const {
+  std::string text = DescribeQuestion(position, partition.source, partition.target, clusters_.target());
+  if (failback_.lacks_checkpoints())
+    text +=
+        "; if this is a failback, first allow the mirror's user to DESCRIBE groups that begin "
+        "with slipstream-mirror- in the source, and start again";
+  return text;
+}
+
+}  // namespace slipstream

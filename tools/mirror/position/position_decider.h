@@ -1,0 +1,96 @@
+// Finds where the copy of a partition continues: asks both clusters for the evidence that ChoosePosition needs.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/mirror/position/checkpoint_keeper.h"
+#include "tools/mirror/position/failback.h"
+#include "tools/mirror/position/position_by_checkpoint.h"
+#include "tools/mirror/position/position_choice.h"
+#include "tools/mirror/topics/topic_owner.h"
+
+namespace slipstream {
+
+// What earlier events and searches have shown about a partition.
+struct SearchedPartition {
+  MirroredPartition& partition;
+  uint64_t searches = 0;  // so far; only the last one counts
+  int running_searches = 0;
+  bool is_waiting = false;                         // for its next search to begin
+  CopyEvidence evidence = CopyEvidence::kUnknown;  // about the topic with the partition's target_topic_id
+  bool is_only_looked_at = false;                  // for the evidence: another mirror copies it
+  // As in LostPosition, until a search has ended.
+  OpenQuestion question = OpenQuestion::kNone;
+  Offset lost_from;
+  bool must_compare = false;
+  bool has_batches_in_doubt = false;
+  std::optional<MirrorCheckpoint> deleted_copy;  // the checkpoint of a copy whose topic was deleted at the target
+  std::optional<EndsOfBothLogs> ends;            // from DecideByEnds, for the next call of Decide
+};
+
+struct PositionSearch {
+  SearchedPartition* of;
+  uint64_t number;
+  bool is_newest() const { return number == of->searches; }
+};
+
+// Used on one thread; calls may overlap.
+class PositionDecider {
+ public:
+  // All outlive this.
+  PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
+                  CheckpointKeeper& checkpoints, const MirrorNotices& notice);
+
+  // Loads the partition's checkpoint, and compares its topic ids. Call it when a search begins.
+  void LoadCheckpoint(SearchedPartition& searched);
+  // Decides for most partitions, with two requests to each leader and no record. nullopt: that one needs Decide.
+  asio::awaitable<std::vector<std::optional<MirrorPosition>>> DecideByEnds(std::vector<PositionSearch> searches);
+  asio::awaitable<absl::StatusOr<MirrorPosition>> Decide(PositionSearch search);
+  std::string DescribeQuestionOf(const MirroredPartition& partition, const MirrorPosition& position) const;
+
+  // From now on --start-at holds only for the topics that it names.
+  void EndFirstStart() { is_first_start_ = false; }
+  bool is_first_start() const { return is_first_start_; }
+  // From now on it keeps no records in files, and asks for no producer id. Checkpoints that are not read count as
+  // absent.
+  void ChangeNothing(bool source_has_notes);
+
+ private:
+  // Checks for a failback. If the checkpoint is only outdated, it finds the noted position at the same time.
+  asio::awaitable<absl::Status> GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
+                                                PositionEvidence& evidence);
+  // Adds the finding that `choice` needs to the evidence.
+  asio::awaitable<absl::Status> Gather(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
+  // The same for findings that keep records in memory while they wait. Only some of these run at once.
+  asio::awaitable<absl::Status> GatherInTurn(PositionSearch search, const PositionChoice& choice,
+                                             PositionEvidence& evidence);
+  asio::awaitable<absl::StatusOr<Sameness>> CompareLastRecords(const MirroredPartition& partition,
+                                                               const MirrorPosition& position);
+  // Ends the search if a newer one has begun. Otherwise discards a checkpoint that does not count any more.
+  absl::Status GatherKnown(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
+  // First keeps the records that only the target has, because the answer lets the mirror write after them.
+  asio::awaitable<absl::StatusOr<AskedOffsets>> PrepareAnswer(const MirroredPartition& partition,
+                                                              const PositionChoice& choice);
+  // Returns the timestamp of the target's last record that the source has had too; -1: unknown.
+  asio::awaitable<absl::StatusOr<Timestamp>> FindCommonTime(const MirroredPartition& partition,
+                                                            const PositionChoice& choice);
+  StartAnswers AnswersFor(const MirroredPartition& partition) const;
+
+  TaskGroup tasks_;
+  const MirrorConfig& config_;
+  const MirrorClusters& clusters_;
+  CheckpointKeeper& checkpoints_;
+  const MirrorNotices& notice_;
+  MirrorReaders readers_;
+  PartitionReader uncommitted_source_;
+  Failback failback_;
+  size_t turns_taken_ = 0;  // by calls of GatherInTurn
+  std::deque<AsyncEvent*> awaiting_turn_;
+  bool is_first_start_ = true;  // no mirror between these clusters has noted anything before
+  bool has_reported_unproved_ = false, changes_nothing_ = false;
+};
+
+}  // namespace slipstream

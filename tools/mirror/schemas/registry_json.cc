@@ -1,0 +1,133 @@
+#include "tools/mirror/schemas/registry_json.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+namespace slipstream {
+namespace {
+
+constexpr int kRegistryJsonDepthMax = 500;  // the library compares and prints by recursion
+
+bool IsNestedTooDeeply(absl::string_view text) {
+  int depth = 0;
+  bool is_in_string = false;
+  for (size_t i = 0; i < text.size() && depth <= kRegistryJsonDepthMax; ++i) {
+    const char c = text[i];
+    if (c == '\\') ++i;
+    if (c == '"') is_in_string = !is_in_string;
+    if (!is_in_string && (c == '[' || c == '{')) ++depth;
+    if (!is_in_string && (c == ']' || c == '}')) --depth;
+  }
+  return depth > kRegistryJsonDepthMax;
+}
+
+// Returns null for a text that is no JSON.
+nlohmann::json ParseRegistryJson(absl::string_view text) {
+  if (IsNestedTooDeeply(text)) return nullptr;
+  nlohmann::json value = nlohmann::json::parse(text.begin(), text.end(), nullptr, /*allow_exceptions=*/false);
+  if (value.is_discarded()) return nullptr;
+  return value;
+}
+
+// Returns null if `object` lacks the member, or is no object.
+nlohmann::json MemberOrNull(const nlohmann::json& object, const char* name) {
+  const auto found = object.find(name);
+  return found == object.end() ? nlohmann::json() : *found;
+}
+
+bool IsIdOrVersion(const nlohmann::json& value) {
+  return value.is_number_unsigned() && value.get<uint64_t>() > 0 && value.get<uint64_t>() <= INT32_MAX;
+}
+
+// One registry leaves out an empty member, and another one sends it.
+std::string PrintFilledMembers(const nlohmann::json& object) {
+  nlohmann::json filled;
+  for (const auto& member : object.items())
+    if (!member.value().empty()) filled[member.key()] = member.value();
+  return filled.empty() ? "" : filled.dump();
+}
+
+std::optional<Schema> SchemaInJson(const nlohmann::json& object) {
+  const nlohmann::json text = MemberOrNull(object, "schema"), type = MemberOrNull(object, "schemaType");
+  const nlohmann::json metadata = MemberOrNull(object, "metadata"), rules = MemberOrNull(object, "ruleSet");
+  if (!text.is_string() || !(type.is_null() || type.is_string())) return std::nullopt;
+  if (!(metadata.is_null() || metadata.is_object()) || !(rules.is_null() || rules.is_object())) return std::nullopt;
+
+  Schema schema{
+      .text = text.get<std::string>(), .metadata = PrintFilledMembers(metadata), .rules = PrintFilledMembers(rules)};
+  if (type.is_string()) schema.type = type.get<std::string>();
+  if (const nlohmann::json guid = MemberOrNull(object, "guid"); guid.is_string()) schema.guid = guid.get<std::string>();
+
+  for (const nlohmann::json& reference : MemberOrNull(object, "references")) {
+    const nlohmann::json name = MemberOrNull(reference, "name"), subject = MemberOrNull(reference, "subject");
+    const nlohmann::json version = MemberOrNull(reference, "version");
+    if (!name.is_string() || !subject.is_string() || !IsIdOrVersion(version)) return std::nullopt;
+    schema.references.push_back({name.get<std::string>(), {subject.get<std::string>(), version.get<int32_t>()}});
+  }
+  return schema;
+}
+
+nlohmann::json SchemaAsJson(const Schema& schema) {
+  nlohmann::json object = {{"schema", schema.text}, {"schemaType", schema.type}};
+  for (const auto& [name, to] : schema.references)
+    object["references"].push_back({{"name", name}, {"subject", to.subject}, {"version", to.version}});
+  if (!schema.metadata.empty()) object["metadata"] = ParseRegistryJson(schema.metadata);
+  if (!schema.rules.empty()) object["ruleSet"] = ParseRegistryJson(schema.rules);
+  return object;
+}
+
+}  // namespace
+
+std::optional<std::vector<std::string>> ParseSubjectList(absl::string_view text) {
+  const nlohmann::json list = ParseRegistryJson(text);
+  if (!list.is_array()) return std::nullopt;
+  for (const nlohmann::json& each : list)
+    if (!each.is_string()) return std::nullopt;
+  return list.get<std::vector<std::string>>();
+}
+
+std::optional<std::vector<int32_t>> ParseVersionList(absl::string_view text) {
+  const nlohmann::json list = ParseRegistryJson(text);
+  if (!list.is_array()) return std::nullopt;
+  for (const nlohmann::json& each : list)
+    if (!IsIdOrVersion(each)) return std::nullopt;
+  return list.get<std::vector<int32_t>>();
+}
+
+std::optional<Schema> ParseSchema(absl::string_view text) { return SchemaInJson(ParseRegistryJson(text)); }
+
+std::optional<RegisteredSchema> ParseRegisteredSchema(absl::string_view text, int32_t version) {
+  const nlohmann::json object = ParseRegistryJson(text);
+  const nlohmann::json id = MemberOrNull(object, "id");
+  std::optional<Schema> schema = SchemaInJson(object);
+  if (!schema || !IsIdOrVersion(id) || MemberOrNull(object, "version") != version) return std::nullopt;
+  return RegisteredSchema{id.get<int32_t>(), *std::move(schema)};
+}
+
+std::optional<int64_t> ParseNumberMember(absl::string_view text, const char* name) {
+  const nlohmann::json member = MemberOrNull(ParseRegistryJson(text), name);
+  return member.is_number_integer() ? std::optional(member.get<int64_t>()) : std::nullopt;
+}
+
+std::optional<std::string> ParseTextMember(absl::string_view text, const char* name) {
+  const nlohmann::json object = ParseRegistryJson(text);
+  const nlohmann::json member = MemberOrNull(object, name);
+  if (object.is_object() && member.is_null()) return "";
+  return member.is_string() ? std::optional(member.get<std::string>()) : std::nullopt;
+}
+
+std::string PrintSchemaLookUp(const Schema& schema) { return SchemaAsJson(schema).dump(); }
+
+std::string PrintSchemaImport(const ListedSchema& listed) {
+  nlohmann::json object = SchemaAsJson(listed.second.schema);
+  object["id"] = listed.second.id;
+  object["version"] = listed.first.version;
+  return object.dump();
+}
+
+bool AreSameJson(absl::string_view one, absl::string_view other) {
+  const nlohmann::json value = ParseRegistryJson(one);
+  return !value.is_null() && value == ParseRegistryJson(other);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,126 @@
+// How a pass proves that consumers get the source's schemas from the target's registry.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "log/base/status.h"
+#include "tools/mirror/schemas/schema_pass.h"
+
+namespace slipstream {
+namespace {
+
+std::set<std::string> ListSchemaContexts(const SchemaListing& listing) {
+  std::set<std::string> contexts = {""};
+  for (const auto& [name, schema] : listing) contexts.insert(ContextOfSubject(name.subject));
+  return contexts;
+}
+
+}  // namespace
+
+absl::Status SchemaPass::Prove(const SchemaSamples& samples) {
+  for (const ListedSchema& listed : registries_.at_source) {
+    const std::string& subject = listed.first.subject;
+    if (findings_.contains(subject) || registries_.proven_ids.contains(SchemaIdOf(listed))) continue;
+    SLIP_RETURN_IF_ERROR(NoteRefusal(subject, SubjectState::kUnknown, ProveId(listed)));
+  }
+
+  for (const auto& [named, subject] : samples) {
+    if (findings_.contains(subject.at_source) || registries_.proven_ids.contains({"", named.id})) continue;
+    SLIP_RETURN_IF_ERROR(NoteRefusal(subject.at_source, SubjectState::kUnknown, ProveSample(named, subject)));
+  }
+
+  if (std::ranges::any_of(samples, [](const auto& sample) { return !sample.first.guid.empty(); })) CompareGuids();
+  if (registries_.at_source.empty() && findings_.empty())
+    result_.steps.push_back(SchemasNotChecked(absl::StrCat(
+        registries_.source.url, " lists none; check that it is the source's registry, and this login's permissions")));
+
+  absl::Status asked = AddStepForDefaultLevels();
+  asked.Update(AddStepToLeaveImport());
+  if (!IsRefusalOfRegistry(asked)) return asked;
+  result_.steps.push_back(SchemasNotChecked(absl::StrCat("a registry's settings: ", asked.message())));
+  return absl::OkStatus();
+}
+
+absl::Status SchemaPass::ProveId(const ListedSchema& listed) {
+  const auto& [name, original] = listed;
+  SLIP_ASSIGN_OR_RETURN(const Schema copy, target_.ReadById(original.id, name.subject));
+  SLIP_ASSIGN_OR_RETURN(const bool are_same, AreSame(original.schema, copy, name.subject, original.id));
+  if (are_same)
+    registries_.proven_ids.insert(SchemaIdOf(listed));
+  else
+    Note(name.subject, SubjectState::kDiffers, absl::StrCat("consumers get another schema for id ", original.id));
+  return absl::OkStatus();
+}
+
+absl::Status SchemaPass::ProveSample(const NamedSchema& named, const SampledSubject& subject) {
+  const auto read = [&named](RegistryClient& registry, const std::string& name) {
+    return named.guid.empty() ? registry.ReadById(named.id, name) : registry.ReadByGuid(named.guid);
+  };
+  const absl::StatusOr<Schema> original = read(source_, subject.at_source);
+  if (absl::IsNotFound(original.status())) return absl::OkStatus();  // the record only looks as if it had a schema
+  SLIP_RETURN_IF_ERROR(original.status());
+
+  const auto is_original = [&](const ListedSchema* listed) { return listed->second.schema.text == original->text; };
+  const std::string use =
+      absl::StrCat("records use ", named.guid.empty() ? absl::StrCat("id ", named.id) : "GUID " + named.guid);
+  const absl::StatusOr<Schema> copy = read(target_, subject.at_target);
+  if (absl::IsNotFound(copy.status())) {
+    const bool is_listed = std::ranges::any_of(plan_.imports, is_original);
+    Note(subject.at_source, is_listed ? SubjectState::kBehind : SubjectState::kHidden, use);
+    return absl::OkStatus();
+  }
+  if (!copy.ok() || !named.guid.empty()) return copy.status();  // a GUID is a hash of the schema
+
+  SLIP_ASSIGN_OR_RETURN(const bool are_same, AreSame(*original, *copy, subject.at_source, named.id));
+  if (!are_same) Note(subject.at_source, SubjectState::kDiffers, use + ", which means another schema there");
+  return absl::OkStatus();
+}
+
+void SchemaPass::CompareGuids() {
+  for (const auto& [name, original] : registries_.at_source) {
+    const auto copy = registries_.at_target.find(name);
+    if (copy == registries_.at_target.end() || original.schema.guid.empty()) continue;
+    if (copy->second.schema.guid != original.schema.guid)
+      Note(name.subject, SubjectState::kDiffers, absl::StrCat("version ", name.version, " has another GUID there"));
+  }
+}
+
+// The target's own subjects inherit these too, so only the user changes them.
+absl::Status SchemaPass::AddStepForDefaultLevels() {
+  MoveStep step{.cause = "registry-compatibility",
+                .text =
+                    "new subjects get another compatibility in the target's schema registry; set the source's "
+                    "default, unless others rely on the target's",
+                .is_manual = true};
+  for (const std::string& context : ListSchemaContexts(registries_.at_source)) {
+    SLIP_ASSIGN_OR_RETURN(const std::string wanted, source_.ReadCompatibility(context));
+    SLIP_ASSIGN_OR_RETURN(const std::string present, target_.ReadCompatibility(context));
+    if (!wanted.empty() && wanted != present)
+      step.commands.push_back(registries_.target.PrintCompatibilityCommand(context, wanted));
+  }
+
+  if (!step.commands.empty()) result_.steps.push_back(std::move(step));
+  return absl::OkStatus();
+}
+
+absl::Status SchemaPass::AddStepToLeaveImport() {
+  const std::set<std::string> contexts = ListSchemaContexts(registries_.at_source);
+  std::set<std::string> scopes = contexts;
+  for (const auto& [name, schema] : registries_.at_source) scopes.insert(name.subject);
+
+  MoveStep step{.cause = kRegistryModeStep,
+                .text =
+                    "the target's schema registry is still in mode IMPORT, where producers cannot add a schema; "
+                    "change that only when the last application moves, and no mirror or link copies schemas"};
+  for (const std::string& scope : scopes) {
+    SLIP_ASSIGN_OR_RETURN(const std::string mode,
+                          contexts.contains(scope) ? target_.ReadMode(scope) : target_.ReadOwnMode(scope));
+    if (mode == kImportMode) step.commands.push_back(registries_.target.PrintModeCommand(scope, "READWRITE"));
+  }
+
+  if (!step.commands.empty()) result_.steps.push_back(std::move(step));
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream

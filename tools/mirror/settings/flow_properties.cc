@@ -1,0 +1,389 @@
+#include "tools/mirror/settings/flow_properties.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "fetcher/follow/name_pattern.h"
+#include "log/base/status.h"
+#include "settings/copy_threads.h"
+#include "settings/follow_settings.h"
+#include "settings/paths.h"
+#include "tools/mirror/settings/copy_memory.h"
+#include "tools/mirror/settings/start_at_text.h"
+
+namespace slipstream {
+namespace {
+
+// Any other word means false, with a warning: files with such words have been running.
+Setting& AddFlowSwitch(PropertyTable& table, std::string name, std::string help, bool& field) {
+  Setting& added = table.AddBool(std::move(name), std::move(help), field);
+  added.set = [&field](absl::string_view value) {
+    field = absl::EqualsIgnoreCase(value, "true");
+    return absl::OkStatus();
+  };
+  added.find_doubt = [](absl::string_view value) -> std::optional<Doubt> {
+    if (absl::EqualsIgnoreCase(value, "true") || absl::EqualsIgnoreCase(value, "false")) return std::nullopt;
+    return Doubt{"false", "true", "write true or false, without quotes or a comment"};
+  };
+  return added;
+}
+
+bool FitsInTopicName(absl::string_view text) {
+  return std::ranges::all_of(
+      text, [](unsigned char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; });
+}
+
+void AddClusterAlias(PropertyTable& table, std::string name, std::string help, std::string& field) {
+  Setting& added = table.AddText(std::move(name), std::move(help), field).MayBeEmpty();
+  added.set = [&field](absl::string_view value) {
+    if (FitsInTopicName(value)) field = std::string(value);
+    return absl::OkStatus();
+  };
+  added.find_doubt = [](absl::string_view value) -> std::optional<Doubt> {
+    if (FitsInTopicName(value)) return std::nullopt;
+    return Doubt{"the name in 'clusters'", "an alias", "write only letters, digits, '.', '_' and '-', or nothing"};
+  };
+}
+
+// Adds a setting whose text `parse` turns into fields of the config.
+Setting& AddParsedText(PropertyTable& table, const char* name, const char* help, Setting::Setter parse) {
+  const auto text = std::make_shared<std::string>();
+  const auto set = [text, parse = std::move(parse)](absl::string_view value) {
+    SLIP_RETURN_IF_ERROR(parse(value));
+    *text = std::string(value);
+    return absl::OkStatus();
+  };
+  return table.Add(name, help, set, [text] { return *text; });
+}
+
+Setting& AddTopicPatterns(PropertyTable& table, const char* name, const char* help, TopicPatterns& field) {
+  const auto parse = [&field](absl::string_view value) {
+    SLIP_ASSIGN_OR_RETURN(field, TopicPatterns::Parse({std::string(value)}));
+    return absl::OkStatus();
+  };
+  return AddParsedText(table, name, help, parse).Holds(ValueKind::kTopics);
+}
+
+// Reads "continue", or "orders,audit.*=continue" for some topics.
+absl::Status ReadGapChoices(absl::string_view text, MirrorConfig& config) {
+  config.gap_policy = MirrorGapPolicy::kStop;
+  std::vector<std::string> topics;
+  bool lacks_choice = false;
+  for (const std::string& part : SplitPatterns(text)) {
+    absl::string_view item = part;
+    if (IsWord(item, "stop") || IsWord(item, "continue")) {
+      config.gap_policy = IsWord(item, "stop") ? MirrorGapPolicy::kStop : MirrorGapPolicy::kContinue;
+      continue;
+    }
+    lacks_choice = !absl::ConsumeSuffix(&item, "=continue") || item.empty();
+    topics.emplace_back(item);
+  }
+  if (lacks_choice) return absl::InvalidArgumentError("is not stop or continue, nor TOPIC=continue");
+  SLIP_ASSIGN_OR_RETURN(config.with_gaps, TopicPatterns::Parse(topics));
+  return absl::OkStatus();
+}
+
+absl::Status ReadStartPlaces(absl::string_view text, MirrorConfig& config) {
+  config.start_at.clear();
+  for (const absl::string_view item : absl::StrSplit(text, ',')) {
+    SLIP_ASSIGN_OR_RETURN(StartAt start, ParseStartAt(absl::StripAsciiWhitespace(item)));
+    config.start_at.push_back(std::move(start));
+  }
+  return absl::OkStatus();
+}
+
+std::string WarnOfStartPlaces(absl::string_view text) {
+  for (const absl::string_view item : absl::StrSplit(text, ','))
+    if (std::string warning = WarnOfStartInUtc(item); !warning.empty()) return warning;
+  return "";
+}
+
+void AddSelectionOptions(PropertyTable& table, WrittenFlow& flow) {
+  const auto check = [](const std::string& text) { return ParseFlowPatterns(text).status(); };
+  AddTopicsProperty(table, flow.topics).Live().MayBeEmpty().check = check;
+  AddExcludeProperty(table, flow.topics_exclude).Live().MayBeEmpty().check = check;
+  table
+      .AddText("groups",
+               "copy the committed offsets of these consumer groups, except while a group has members at the target; "
+               "written as for --topic",
+               flow.groups)
+      .RepeatedFlag("--group")
+      .Holds(ValueKind::kPatterns)
+      .Live()
+      .MayBeEmpty()
+      .check = check;
+}
+
+absl::Status CheckTopicPrefix(const std::string& prefix) {
+  if (FitsInTopicName(prefix)) return absl::OkStatus();
+  return absl::InvalidArgumentError("a prefix may have only letters, digits, '.', '_' and '-'");
+}
+
+void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  table.AddText("topic.prefix", "prefix for topic names at the target, such as east.", flow.topic_prefix)
+      .Flag("--topic-prefix")
+      .Variable(VariableUse::kNamed)
+      .check = CheckTopicPrefix;
+  table
+      .AddText("topics.rename",
+               "OLD=NEW, or a regular expression as in 'prod-(.*)=$1': a topic's name at the target. The "
+               "first rule that matches a whole name wins, and the prefix is for the other topics",
+               flow.renames)
+      .RepeatedFlag("--rename")
+      .Variable(VariableUse::kNamed)
+      .Holds(ValueKind::kVerbatim)
+      .MayBeEmpty()
+      .check = [](const std::string& rules) { return ParseFlowRenames(rules, "").status(); };
+  AddFlowSwitch(table, "sync.topic.acls.enabled",
+                "copy the rules about who may use a topic, but no permission to write to it", config.copy_acls)
+      .Flag("--acls")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks();
+  table
+      .AddInt32(
+          {"replication.factor", {1, 32'767, -1}},
+          "replication factor of new topics at the target; -1, the default: as the target's brokers are configured; "
+          "with --mode link 3, or fewer if the target has fewer brokers",
+          flow.replication_factor)
+      .Flag("--replication-factor")
+      .Variable(VariableUse::kNamed);
+  table
+      .AddText("topic.configs",
+               "settings of the target's topics that win over the source's, such as "
+               "min.insync.replicas=2,cleanup.policy=[compact,delete]",
+               flow.topic_configs)
+      .RepeatedFlag("--topic-config")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks()
+      .Live();
+  // MirrorMaker's files often have a group.id, which is that of Kafka Connect.
+  table
+      .AddText("mirror.group.id",
+               "mirrors with the same id share the partitions; if one dies, the others take over its partitions",
+               config.group_id)
+      .Flag("--group-id")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks();
+}
+
+void AddRegistryOptions(PropertyTable& table, MirrorConfig& config) {
+  const auto add = [&table](const char* name, const char* flag, const char* help, std::string& field) {
+    const auto parse = [&field](absl::string_view text) {
+      SLIP_ASSIGN_OR_RETURN(field, ParseRegistryUrl(text));
+      return absl::OkStatus();
+    };
+    AddParsedText(table, name, help, parse).Flag(flag).Variable(VariableUse::kNamed);
+  };
+  add("source.registry", "--source-registry",
+      "URL of the source's schema registry: copy all its schemas with their ids, and leave out the topic _schemas",
+      config.source_registry);
+  add("target.registry", "--target-registry", "URL of the target's schema registry, which must be in mode IMPORT",
+      config.target_registry);
+}
+
+void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  AddParsedText(table, "gap.policy",
+                "what to do if the source deleted records before they were copied; stop: stop copying that "
+                "partition (default); continue: copy the records after them; TOPIC=continue: only in these topics, "
+                "written as for --topic",
+                [&config](absl::string_view text) { return ReadGapChoices(text, config); })
+      .RepeatedFlag("--on-gap");
+  AddTopicPatterns(
+      table, "follow.deletes",
+      "topics whose copies lose the records that the source deletes, such as '.*-repartition'; they pass gaps too",
+      config.purged)
+      .RepeatedFlag("--follow-deletes");
+  AddAcceptKeysProperty(table, flow.accept_keys);
+  AddTopicPatterns(table, "repair.keys",
+                   "compacted topics whose copies lose the keys that the source has deleted, after missed tombstones; "
+                   "--dry-run lists these keys",
+                   config.repaired_keys)
+      .RepeatedFlag("--repair-keys")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks(
+          ", whose copies keep the source's offsets. If the source still has the topic and --source is the right "
+          "cluster, delete the topic at the target: the link copies it again");
+  AddTopicPatterns(table, "confirm.direction",
+                   "topics of which the target has the copy, where no mirror has stored that; needed once before "
+                   "--follow-deletes or --repair-keys delete there",
+                   config.confirmed_copies)
+      .RepeatedFlag("--confirm-direction")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks();
+  AddParsedText(table, "start.at",
+                "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "
+                "TOPIC-PARTITION=... for one of them, which may also be an offset. common-end resumes a stopped "
+                "partition after the last record that both clusters have",
+                [&config](absl::string_view text) { return ReadStartPlaces(text, config); })
+      .RepeatedFlag("--start-at")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks()
+      .warn = WarnOfStartPlaces;
+  AddParsedText(table, "uncopied.dir",
+                "where a failback keeps the records that only the old source has; default: "
+                "uncopied, in the state directory of the service or else in the working directory",
+                [&config](absl::string_view path) {
+                  config.uncopied_dir = ExpandHome(path);
+                  return absl::OkStatus();
+                })
+      .Flag("--uncopied-dir")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks()
+      .warn = WarnOfNewDirectory;
+}
+
+void AddFlowNames(PropertyTable& table, WrittenFlow& flow) {
+  table.AddText("replication.policy.class",
+                "names at the target: DefaultReplicationPolicy puts the source's name in front, "
+                "IdentityReplicationPolicy keeps them",
+                flow.policy);
+  const auto set_separator = [&flow](absl::string_view value) {
+    if (!FitsInTopicName(value))
+      return absl::InvalidArgumentError("cannot be part of a topic's name; use '.', '_' or '-'");
+    flow.separator = std::string(value);
+    return absl::OkStatus();
+  };
+  table
+      .Add("replication.policy.separator", "between the source's name and the topic's; may be empty", set_separator,
+           [&flow] { return flow.separator; })
+      .MayBeEmpty();
+  AddFlowSwitch(table, "replication.policy.internal.topic.separator.enabled",
+                "whether names of MirrorMaker's own topics have this separator too; false: a point",
+                flow.own_topics_have_separator);
+  AddClusterAlias(table, "source.cluster.alias",
+                  "the source's name in the names of copies; may be empty; default: its name in clusters",
+                  flow.source_alias);
+  AddClusterAlias(table, "target.cluster.alias",
+                  "another name of the target: topics with this prefix are not copied back to it", flow.target_alias);
+}
+
+void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  AddFlowSwitch(table, "sync.topic.configs.enabled", "copy the settings of topics", config.copy_settings);
+  table
+      .AddText("config.properties.exclude", "settings of topics that are not copied: the target's topics keep theirs",
+               flow.settings_exclude)
+      .Holds(ValueKind::kPatterns)
+      .Live()
+      .MayBeEmpty();
+  table.AddAlias("config.properties.blacklist", "config.properties.exclude");
+  table
+      .AddText(
+          "use.defaults.from",
+          "where topics get settings from that the source's topic has from its brokers; target: the target's brokers; "
+          "source: the source's; without it the target's, but records are kept at least as long as at the source",
+          flow.defaults_from)
+      .Live();
+}
+
+std::string DefaultUncopiedDir() {
+  // systemd names the directories, separated by colons.
+  const char* const state = std::getenv("STATE_DIRECTORY");  // NOLINT(concurrency-mt-unsafe): nothing changes it
+  const std::string first = state == nullptr ? "" : std::string(state).substr(0, std::string(state).find(':'));
+  std::error_code unknown;  // the working directory was removed: the relative path then fails when it is used
+  const std::filesystem::path path = std::filesystem::path(first) / "uncopied";
+  const std::filesystem::path absolute = std::filesystem::absolute(path, unknown);
+  return (unknown ? path : absolute).string();
+}
+
+void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  config.uncopied_dir = DefaultUncopiedDir();
+  AddSelectionOptions(table, flow);
+  AddTargetOptions(table, flow, config);
+  AddRegistryOptions(table, config);
+  AddLossOptions(table, flow, config);
+  AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
+  AddMemoryProperty(table, config.limits).help += "; each flow has its own";
+  AddThreadsProperty(table, config.limits.threads).NotForLinks().help += "; each flow has its own";
+}
+
+}  // namespace
+
+absl::StatusOr<TopicPatterns> ParseFlowPatterns(const std::string& text) {
+  if (text.empty()) return TopicPatterns();
+  return TopicPatterns::Parse({text});
+}
+
+absl::StatusOr<TopicRenaming> ParseFlowRenames(const std::string& text, const std::string& prefix) {
+  std::vector<std::string> rules = SplitPatterns(text);
+  std::erase(rules, "");
+  return TopicRenaming::Parse(rules, prefix);
+}
+
+absl::StatusOr<std::string> ParseRegistryUrl(absl::string_view text) {
+  if (text.empty()) return "";
+  // A table adds the value to an error, unless that begins with a quote.
+  if (absl::StrContains(text, '@'))
+    return absl::InvalidArgumentError(absl::StrCat("'USER:PASSWORD@' does not belong into the URL; write it as ",
+                                                   kRegistryUserInfo, " into the file of this side"));
+
+  while (absl::EndsWith(text, "/")) text.remove_suffix(1);
+  const auto is_plain = [](char c) { return absl::ascii_isgraph(c) && !absl::StrContains(",?#", c); };
+  if (!(absl::StartsWith(text, "http://") || absl::StartsWith(text, "https://")) ||
+      !std::ranges::all_of(text, is_plain))
+    return absl::InvalidArgumentError("'https://HOST[:PORT][/PATH]' is expected, or the same with http");
+  return std::string(text);
+}
+
+absl::Status CompleteRegistries(const MirrorConfig& config, WrittenFlow& flow) {
+  if (config.source_registry.empty() != config.target_registry.empty())
+    return absl::InvalidArgumentError(
+        "only one schema registry is named; give both --source-registry and --target-registry, or in a file "
+        "source.registry and target.registry");
+  if (config.has_registries())
+    absl::StrAppend(&flow.topics_exclude, flow.topics_exclude.empty() ? "" : ",", kSchemasTopic);
+  return absl::OkStatus();
+}
+
+PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run) {
+  flow.topics = flow.topics_exclude = flow.groups = "";
+  PropertyTable table;
+  AddMirrorOptions(table, flow, config);
+  AddRunProperties(table, run);
+  table.Declared("dry.run").help = "list the topics that would be copied, run the checks of doctor, and change nothing";
+  return table;
+}
+
+PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
+  config.commit_group_offsets = false;  // MirrorMaker's defaults
+  config.copy_acls = true;
+  PropertyTable table;
+  AddFlowSwitch(table, "enabled", "copy from the first cluster to the second", flow.enabled);
+  AddMirrorOptions(table, flow, config);
+  table.AddText("groups.exclude", "groups to leave out", flow.groups_exclude)
+      .Holds(ValueKind::kPatterns)
+      .Live()
+      .MayBeEmpty();
+  table.AddAlias("groups.blacklist", "groups.exclude");
+  AddFlowNames(table, flow);
+  table.AddText("consumer.auto.offset.reset",
+                "where the first run begins new copies; earliest; latest: only records from now on; by_duration:P7D: "
+                "those of the last 7 days. Only for one flow or source: FROM->TO.consumer... or FROM.consumer...",
+                flow.offset_reset);
+  table
+      .AddInt32({"refresh.topics.interval.seconds", {1, 86'400}},
+                "how often to look for new topics, partitions and settings", flow.refresh_seconds)
+      .Live();
+  AddFlowSwitch(table, "sync.group.offsets.enabled", "copy the committed offsets of groups",
+                config.commit_group_offsets);
+  table.AddInt32({"sync.group.offsets.interval.seconds", {1, 86'400}}, "how often to copy them", flow.group_seconds)
+      .Live();
+  AddFlowTopicSettings(table, flow, config);
+  AddFlowSwitch(table, "emit.checkpoints.enabled", "write MirrorMaker's topic of translated offsets",
+                config.mirror_maker.checkpoints);
+  AddFlowSwitch(table, "emit.heartbeats.enabled", "write MirrorMaker's topic of heartbeats",
+                config.mirror_maker.heartbeats);
+  AddBootstrapTimeoutProperty(table, flow.bootstrap_timeout);
+  AddRequestSizeProperty(table, "producer.max.request.size", config.limits.produce_bytes);
+  return table;
+}
+
+}  // namespace slipstream

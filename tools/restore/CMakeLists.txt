@@ -1,0 +1,1 @@
+slipstream_folder(restore slipstream_common)

@@ -1,0 +1,1 @@
+slipstream_folder(verify slipstream_restore)
