@@ -32,6 +32,11 @@ set(has_tools OFF)
 if(EXISTS ${PROJECT_SOURCE_DIR}/tools/CMakeLists.txt)
   set(has_tools ON)
 endif()
+# A project that contains Slipstream builds only the libraries that it links, unless it asks for more.
+set(builds_everything OFF)
+if(PROJECT_IS_TOP_LEVEL OR SLIPSTREAM_INSTALL OR SLIPSTREAM_TESTS)
+  set(builds_everything ON)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE AND PROJECT_IS_TOP_LEVEL)
@@ -40,7 +45,7 @@ if(CCACHE AND PROJECT_IS_TOP_LEVEL)
     CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
 endif()
 
-include(cmake/dependencies.cmake)
+include(cmake/required_packages.cmake)
 
 # What every target of ours is compiled with, and no target of an embedder. A warning ends only .ci/run and scripts/check: another
 # compiler or library may cause more of them.
@@ -48,6 +53,7 @@ add_library(slipstream_options INTERFACE)
 target_compile_options(slipstream_options INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wunused-result -Wno-missing-field-initializers
   -fstack-protector-strong
+  -fno-lto  # cmake/public_libraries.cmake can hide symbols only in machine code
   # For embedders who build a shared library, such as a Python module. Their process has room for our few thread-local bytes.
   -fPIC -ftls-model=initial-exec $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>
   $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-zero-variadic-macro-arguments>
@@ -121,4 +127,8 @@ if(SLIPSTREAM_TESTS AND has_tools)
   enable_testing()
   add_subdirectory(tests)
   add_subdirectory(bench)
+endif()
+
+if(NOT builds_everything)
+  slipstream_exclude_from_all(${PROJECT_SOURCE_DIR})
 endif()

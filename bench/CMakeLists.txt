@@ -1,5 +1,4 @@
 # Micro benchmarks, one program per folder, run by scripts/bench.
-find_package(benchmark REQUIRED)
 
 # `cost` is about the seconds of its run as a test. Further arguments are sources; allocations.cc counts what the program allocates.
 function(slipstream_benchmarks folder cost library)

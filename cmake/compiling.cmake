@@ -11,13 +11,18 @@ if(EXISTS /sys/fs/cgroup/memory.max)  # the limit of a container
     math(EXPR memory_mib "${memory_bytes} >> 20")
   endif()
 endif()
-math(EXPR memory_mib_per_core "${memory_mib} / ${cores}")
-set(ample_memory OFF)
-if(PROJECT_IS_TOP_LEVEL AND memory_mib_per_core GREATER 3500)
-  set(ample_memory ON)
-  # That is enough for one compiler on each core. Ninja would run up to two more.
-  set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${cores})
+
+# Ninja runs two more compilers than there are cores. Only the top project can lower that, because a host may replace the pools.
+math(EXPR compilers "${cores} + 2")
+if(PROJECT_IS_TOP_LEVEL)
+  set(compilers ${cores})
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
   set(CMAKE_JOB_POOL_COMPILE compilers)
+endif()
+math(EXPR memory_mib_per_compiler "${memory_mib} / ${compilers}")
+set(ample_memory OFF)
+if(memory_mib_per_compiler GREATER 3500)
+  set(ample_memory ON)
 endif()
 
 # A whole folder in one group takes the least CPU time. Smaller groups need less memory, and keep more cores busy.
@@ -29,7 +34,7 @@ set(SLIPSTREAM_GROUP_FILES ${group_files} CACHE STRING "The most source files th
 
 # Other builds with clang get no precompiled headers: clang-tidy reads their flags, and builds nothing.
 set(SLIPSTREAM_PRECOMPILE OFF)
-if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND (quick_build OR CMAKE_CXX_COMPILER_ID STREQUAL GNU))
+if(SLIPSTREAM_UNITY AND (quick_build OR CMAKE_CXX_COMPILER_ID STREQUAL GNU))
   set(SLIPSTREAM_PRECOMPILE ON)
   set(CMAKE_PCH_PROLOGUE "")  # CMake would mark our headers as the system's, which hides their warnings
   target_compile_options(slipstream_options INTERFACE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache
@@ -201,6 +206,16 @@ function(slipstream_objects_by_level result)
     endforeach()
   endforeach()
   set(${result} ${objects} PARENT_SCOPE)
+endfunction()
+
+# Takes each target below a directory out of the default build. The directory's own property would also drop its install rules.
+function(slipstream_exclude_from_all directory)
+  get_property(targets DIRECTORY ${directory} PROPERTY BUILDSYSTEM_TARGETS)
+  set_property(TARGET ${targets} PROPERTY EXCLUDE_FROM_ALL ON)
+  get_property(subdirectories DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)
+  foreach(subdirectory ${subdirectories})
+    slipstream_exclude_from_all(${subdirectory})
+  endforeach()
 endfunction()
 
 if(quick_build)

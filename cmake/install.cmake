@@ -35,6 +35,18 @@ file(RELATIVE_PATH pc_to_includedir ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMA
 configure_file(cmake/slipstream.pc.in ${PROJECT_BINARY_DIR}/slipstream.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/slipstream.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig ${not_by_default})
 
+function(slipstream_install_cxx_pc name description flags)  # then the archives
+  list(TRANSFORM ARGN PREPEND -lslipstream_ OUTPUT_VARIABLE libraries)
+  list(JOIN libraries " " libraries)
+  configure_file(cmake/slipstream-cxx.pc.in ${PROJECT_BINARY_DIR}/slipstream-${name}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/slipstream-${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig ${not_by_default})
+endfunction()
+slipstream_install_cxx_pc(follower <slipstream/follower.h> "" follower)
+slipstream_install_cxx_pc(replicas <slipstream/replicas.h> "" replicas)
+get_target_property(macros slipstream_log INTERFACE_COMPILE_DEFINITIONS)
+list(JOIN macros " -D" macros)
+slipstream_install_cxx_pc(engine "the headers of the engine" "-I\${includedir}/slipstream -D${macros}" broker fetcher session throttle log)
+
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/slipstream)
 install(EXPORT slipstreamC NAMESPACE slipstream:: FILE slipstreamCTargets.cmake DESTINATION ${package_dir} ${not_by_default})
 install(EXPORT slipstreamFollower NAMESPACE slipstream:: FILE slipstreamFollowerTargets.cmake DESTINATION ${package_dir} ${not_by_default})
@@ -45,5 +57,6 @@ if(TARGET slipstream_state)
 endif()
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/slipstreamConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/slipstreamAbseil.cmake @ONLY CONTENT "set(slipstream_abseil @slipstream_abseil@)\n")
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/slipstreamCompiler.cmake @ONLY CONTENT "set(slipstream_compiler @CMAKE_CXX_COMPILER_ID@)\n")
 install(FILES cmake/dependencies.cmake cmake/slipstreamConfig.cmake ${PROJECT_BINARY_DIR}/slipstreamAbseil.cmake
-  ${PROJECT_BINARY_DIR}/slipstreamConfigVersion.cmake DESTINATION ${package_dir} ${not_by_default})
+  ${PROJECT_BINARY_DIR}/slipstreamCompiler.cmake ${PROJECT_BINARY_DIR}/slipstreamConfigVersion.cmake DESTINATION ${package_dir} ${not_by_default})

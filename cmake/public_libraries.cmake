@@ -2,6 +2,21 @@
 # public classes. An embedder may so have a Boost.Asio of its own, of another version or with other macros, which would else be
 # mixed with ours.
 
+# Sets `result` to a tool of GNU binutils. With clang, CMake chooses LLVM's tools, which lack flags that are used below.
+function(slipstream_gnu_tool result chosen name)
+  execute_process(COMMAND ${chosen} --version OUTPUT_VARIABLE version ERROR_QUIET)
+  if(version MATCHES "^GNU (ld|objcopy)")
+    set(${result} ${chosen} PARENT_SCOPE)
+    return()
+  endif()
+  find_program(${result} NAMES ${CMAKE_LIBRARY_ARCHITECTURE}-${name} ${name})
+  if(NOT ${result})
+    message(WARNING "slipstream::follower and slipstream::replicas need GNU's ${name} to build. Install binutils, or set ${result}")
+  endif()
+endfunction()
+slipstream_gnu_tool(SLIPSTREAM_LD ${CMAKE_LINKER} ld.bfd)
+slipstream_gnu_tool(SLIPSTREAM_OBJCOPY ${CMAKE_OBJCOPY} objcopy)
+
 # slipstream::NAME with the functions of the classes and namespaces `slipstream::CLASS`, but not those of their Engines. They are weak, because a
 # program that links both libraries gets RecordReader twice. `whole`: the folders' libraries that go in with all that they have.
 # ARGN: those of which only what is used goes in.
@@ -28,12 +43,12 @@ function(slipstream_public_library name classes whole)
     endforeach()
   endforeach()
   add_custom_command(OUTPUT ${object}
-    COMMAND ${CMAKE_LINKER} -r --force-group-allocation -o ${object}.all ${engine_objects}
+    COMMAND ${SLIPSTREAM_LD} -r --force-group-allocation -o ${object}.all ${engine_objects}
       --whole-archive ${whole_archives} --no-whole-archive --start-group ${archives} --end-group
-    # objcopy leaves symbols that are unique in a process as they are, unless they are weak.
-    COMMAND sh -c "\"$0\" \"$1\" | sed -n 's/.* u //p' > \"$1.unique\"" ${CMAKE_NM} ${object}.all
-    COMMAND ${CMAKE_OBJCOPY} --weaken-symbols=${object}.all.unique ${object}.all
-    COMMAND ${CMAKE_OBJCOPY} --wildcard ${shown} ${hidden} ${object}.all ${object}
+    # objcopy leaves symbols that are unique in a process as they are, unless they are weak. It refuses an empty list, so a blank line follows.
+    COMMAND sh -c "\"$0\" \"$1\" | sed -n -e 's/.* u //p' -e '$s/.*//p' > \"$1.unique\"" ${CMAKE_NM} ${object}.all
+    COMMAND ${SLIPSTREAM_OBJCOPY} --weaken-symbols=${object}.all.unique ${object}.all
+    COMMAND ${SLIPSTREAM_OBJCOPY} --wildcard ${shown} ${hidden} ${object}.all ${object}
     COMMAND ${CMAKE_COMMAND} -E rm ${object}.all ${object}.all.unique
     DEPENDS ${libraries}
     COMMENT "Putting libslipstream_${name} together" COMMAND_EXPAND_LISTS VERBATIM)

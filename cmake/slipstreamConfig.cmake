@@ -35,6 +35,12 @@ set(slipstream_follower_FOUND TRUE)
 set(slipstream_replicas_FOUND TRUE)
 if(slipstream_engine_wanted)
   include(${CMAKE_CURRENT_LIST_DIR}/slipstreamTargets.cmake)
+  # g++ and clang give some functions of Boost.Asio different symbols.
+  include(${CMAKE_CURRENT_LIST_DIR}/slipstreamCompiler.cmake)
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL slipstream_compiler)
+    message(WARNING "slipstream::slipstream was built with ${slipstream_compiler}, and may not link with ${CMAKE_CXX_COMPILER_ID}. "
+      "Use one compiler for both, or ask only for COMPONENTS follower replicas, which work with either")
+  endif()
   if(ROCKSDB_FOUND)
     include(${CMAKE_CURRENT_LIST_DIR}/slipstreamStateTargets.cmake OPTIONAL)
   endif()

@@ -15,7 +15,6 @@
 #   tests/FOLDER  each folder of its path: a test in tests/tools/mirror has one label for tools and one for mirror
 #
 # Plain ctest sees the plain tests that need no JVM. With `-C all` it sees those of --all, and with `-C long` every test.
-find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # The time limits end a test that hangs. They leave room for a machine that is busy with other work.
