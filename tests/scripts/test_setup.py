@@ -15,23 +15,28 @@ STAND_INS = {
 }
 
 
+def run_among(work, stand_ins, arguments, boost):
+    """Returns the run, and what it has asked apt-get for."""
+    for name, text in stand_ins.items():
+        (work / name).write_text(f"#!/bin/bash\n{text}\n")
+        (work / name).chmod(0o755)
+    (work / "include/boost").mkdir(parents=True)
+    if boost:
+        (work / "include/boost/version.hpp").write_text(f"#define BOOST_VERSION {boost}\n")
+
+    run = subprocess.run([COMMAND, *arguments], env={**os.environ, "PATH": f"{work}:{os.environ['PATH']}", "BOOST_ROOT": str(work)},
+                         capture_output=True, text=True, check=True)
+    return run, (work / "asked").read_text() if (work / "asked").exists() else ""
+
+
 class SetupTest(unittest.TestCase):
     def installed(self, *groups, usual="1.83.0", others=(), boost=None, bare=False):
         """The libraries that are installed where all but Boost are there, or with `bare` none. `usual` is the version of libboost-dev."""
         with tempfile.TemporaryDirectory() as directory:
-            work = Path(directory)
             boosts = "\n".join(f"echo '{name} - Boost C++ Libraries'" for name in others)
             apt_cache = f'case $1 in policy) echo "  Candidate: {usual}" ;; search) {boosts or ":"}\n;; esac'
             stand_ins = STAND_INS | {"apt-cache": apt_cache} | ({"dpkg-query": "exit 1"} if bare else {})
-            for name, text in stand_ins.items():
-                (work / name).write_text(f"#!/bin/bash\n{text}\n")
-                (work / name).chmod(0o755)
-            (work / "include/boost").mkdir(parents=True)
-            if boost:
-                (work / "include/boost/version.hpp").write_text(f"#define BOOST_VERSION {boost}\n")
-            subprocess.run([COMMAND, *groups], env={**os.environ, "PATH": f"{work}:{os.environ['PATH']}", "BOOST_ROOT": directory},
-                           capture_output=True, check=True)
-            asked = (work / "asked").read_text() if (work / "asked").exists() else ""
+            _, asked = run_among(Path(directory), stand_ins, groups, boost)
         return re.findall(r"\S+-dev\b", asked)
 
     def test_it_installs_the_usual_boost_if_that_is_new_enough(self):
@@ -54,3 +59,26 @@ class SetupTest(unittest.TestCase):
         packages = re.search(r"^program_packages=\((.*?)\)", COMMAND.read_text(), re.MULTILINE | re.DOTALL)[1].split()
         self.assertIn("g++", packages)
         self.assertEqual([name for name in packages if re.search(r"\d\.\d|-\d+$", name)], [])
+
+
+class QuickBuildTest(unittest.TestCase):
+    def run_setup(self, argument, stand_ins):
+        """Only clang and its linker are missing."""
+        work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        without_clang = {"dpkg-query": 'for name; do [[ $name == *-19 ]] || echo "$name installed"; done'}
+        return run_among(work, STAND_INS | without_clang | stand_ins, [argument], boost=108100)
+
+    def test_it_installs_clang_only_where_apt_offers_it(self):
+        for policy, installs in ("Candidate: 19.1.7", True), ("Candidate: (none)", False), ("", False):
+            with self.subTest(policy):
+                _, asked = self.run_setup("quick", {"apt-cache": f'echo "{policy}"'})
+                self.assertEqual("clang-19 lld-19" in asked, installs)
+
+    def test_a_failed_installation_of_clang_is_no_error(self):
+        run, _ = self.run_setup("quick", {"apt-cache": "echo Candidate: 19.1.7", "apt-get": "exit 100"})
+        self.assertIn("continuing without clang-19", run.stderr)
+
+    def test_without_a_working_clang_the_preset_is_release(self):
+        for clang, preset in ("exit 0", "quick\n"), ("exit 1", "release\n"):
+            run, _ = self.run_setup("--quick-preset", {"clang++-19": clang})
+            self.assertEqual(run.stdout, preset)
