@@ -64,7 +64,7 @@ class FetchEvents {
   // `open_producer`: of a transaction that is open there; -1: none is.
   virtual void OnHole(const TopicPartition& /*partition*/, int64_t /*open_producer*/) {}
 
-  // --- only with FetcherConfig::IsOfBroker
+  // --- only for FetcherRole::kFollower
   // The log has got TombstoneState::may_have_missed.
   virtual void OnMissedTombstones(const TopicPartition& /*partition*/) {}
   // Asks for a checkpoint of the published offsets, followed by PartitionLog::NoteLogStartStored. Returns false if none

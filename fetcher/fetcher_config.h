@@ -32,6 +32,29 @@ enum class FlushMode {
   kDurable,  // on the disk (INV-19)
 };
 
+// What a fetcher is to its leaders. FetcherConfig::role derives it:
+//
+//                          no replica id   replica id
+//   own cluster            kLocalCopy      kFollower
+//   watches a source       kConsumer       kObserver
+enum class FetcherRole {
+  kLocalCopy,  // copies a log and nothing more, as a move between log dirs does
+  kFollower,   // keeps the replicas of a broker, which may lead them later
+  kConsumer,   // copies another cluster up to the high watermark; may fetch a record again to compare it
+  kObserver,   // copies another cluster with a replica id, and never leads
+};
+
+// Returns true if the leader treats the fetch offset as the log end offset. Such a fetcher never fetches ahead of its
+// writes.
+constexpr bool FetchesAsReplica(FetcherRole role) {
+  return role == FetcherRole::kFollower || role == FetcherRole::kObserver;
+}
+
+// Returns true if the leaders belong to another cluster; see FetcherConfig::watches_source.
+constexpr bool WatchesSource(FetcherRole role) {
+  return role == FetcherRole::kConsumer || role == FetcherRole::kObserver;
+}
+
 struct FetcherConfig {
   BrokerId replica_id;  // >= -1; -1: fetches as a consumer, up to the high watermark
   // For brokers: the broker epoch, sent in Fetch requests (KIP-903). With it a leader ignores fetches of an earlier
@@ -40,7 +63,7 @@ struct FetcherConfig {
   int32_t num_replica_fetchers = 1;            // 1 .. 64 threads per leader
   int32_t replica_fetch_min_bytes = 1;         // 0 .. 2^31-1
   int32_t replica_fetch_max_bytes = 32 << 20;  // per partition and request, 1 KiB .. 1 GiB
-  // Per request, 1 KiB .. 1 GiB. Responses begin at 4 MiB. Over a link with a long delay they grow up to this size
+  // Per request, 1 KiB .. 1 GiB. Responses begin at 4 MiB. With a long round trip they grow up to this size
   // while partitions are behind. A thread needs memory for two responses of this size and four of 4 MiB. A first batch
   // that is larger needs more, because the leader always sends it whole.
   int32_t replica_fetch_response_max_bytes = 32 << 20;
@@ -59,16 +82,20 @@ struct FetcherConfig {
   // as a replica: consumers get these segments from the leader.
   RemoteStorage* remote_storage = nullptr;
   // True if the leaders belong to another cluster, so that no controller says what happens to its topics. Lanes then
-  // look for that themselves. TopicFollower sets it.
+  // detect such changes themselves. TopicFollower sets it.
   bool watches_source = false;
 
   absl::Status Validate() const;  // names field, value and bound
 
-  // Returns true if lanes may fetch a copy's last record again. A replica must not: its fetch offset is its log end.
-  bool ComparesRecords() const { return watches_source && replica_id < BrokerId{0}; }
+  FetcherRole role() const {
+    const bool has_replica_id = replica_id >= BrokerId{0};
+    if (watches_source) return has_replica_id ? FetcherRole::kObserver : FetcherRole::kConsumer;
+    return has_replica_id ? FetcherRole::kFollower : FetcherRole::kLocalCopy;
+  }
 
-  // Returns true if the logs are the replicas of a broker, which may lead them later.
-  bool IsOfBroker() const { return !watches_source && replica_id >= BrokerId{0}; }
+  // Released names for two of the roles. New code calls role().
+  bool ComparesRecords() const { return role() == FetcherRole::kConsumer; }
+  bool IsOfBroker() const { return role() == FetcherRole::kFollower; }
 
   // Returns replica.fetch.backoff.ms, but at least 1 ms: with 0, which Kafka allows, a thread would retry without a
   // pause.

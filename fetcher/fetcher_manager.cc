@@ -29,7 +29,7 @@ void FetcherManager::Start(const Key& key, Slot& slot, const Endpoint& endpoint)
                                         key.leader.value);  // FM-17; the system shows the first 15 characters
   FetcherConfig config = config_;
   // Each thread added for a far leader gets smaller responses: 16 threads need four times the memory of one.
-  if (long_links_.contains(key.leader) && key.fetcher_id >= config_.num_replica_fetchers) {
+  if (far_leaders_.contains(key.leader) && key.fetcher_id >= config_.num_replica_fetchers) {
     int32_t& bytes = config.replica_fetch_response_max_bytes;
     bytes = std::min(bytes, std::max(bytes / (key.fetcher_id + 1), kFarResponseBytesMin));
   }
@@ -41,7 +41,7 @@ void FetcherManager::Start(const Key& key, Slot& slot, const Endpoint& endpoint)
     throw;
   }
   slot.requests = slot.bytes = OneMinuteRate(config_.clock->Now());
-  slot.taken = {};
+  slot.last_sample = {};
   std::vector<InitialFetchState> partitions;
   for (const auto& [partition, initial] : slot.partitions) partitions.push_back(initial);
   if (!partitions.empty()) slot.thread->AddPartitions(std::move(partitions));
@@ -113,13 +113,13 @@ asio::awaitable<void> FetcherManager::Remove(std::vector<TopicPartition> partiti
     for (const TopicPartition& partition : group) leaving_.erase(partition);
 }
 
-bool FetcherManager::LookAt(const TopicPartition& partition, LogOwner::Look& look) {
+bool FetcherManager::LookAt(const TopicPartition& partition, LogOwner::Look& callback) {
   if (const auto owner = owner_.find(partition); owner != owner_.end()) {
-    threads_[owner->second].thread->LookAt(partition, std::move(look));
+    threads_[owner->second].thread->LookAt(partition, std::move(callback));
   } else if (const auto reassigned = reassigned_.find(partition); reassigned != reassigned_.end()) {
-    reassigned->second.push_back(std::move(look));
+    reassigned->second.push_back(std::move(callback));
   } else if (leaving_.contains(partition)) {
-    look(nullptr);
+    callback(nullptr);
   } else {
     return false;
   }
@@ -128,7 +128,7 @@ bool FetcherManager::LookAt(const TopicPartition& partition, LogOwner::Look& loo
 
 asio::awaitable<void> FetcherManager::Resize(int32_t num_replica_fetchers) {
   config_.num_replica_fetchers = num_replica_fetchers;
-  long_links_.clear();
+  far_leaders_.clear();
   std::vector<TopicPartition> names;
   std::map<std::pair<BrokerId, Endpoint>, std::vector<InitialFetchState>> moved;
   for (const auto& [key, slot] : threads_) {
@@ -171,8 +171,8 @@ void FetcherManager::Close() {
   for (auto& [key, slot] : threads_) slot.thread->Stop();
   threads_.clear();
   closed_ = true;
-  for (const auto& [partition, looks] : std::exchange(reassigned_, {}))
-    for (const LogOwner::Look& look : looks) look(nullptr);
+  for (const auto& [partition, callbacks] : std::exchange(reassigned_, {}))
+    for (const LogOwner::Look& callback : callbacks) callback(nullptr);
   owner_.clear();
 }
 

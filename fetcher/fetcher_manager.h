@@ -32,8 +32,9 @@ class FetcherManager {
   asio::awaitable<void> Add(BrokerId leader, Endpoint endpoint, std::vector<InitialFetchState> partitions);
   // Returns once no thread uses their logs any more. Ignores unknown partitions.
   asio::awaitable<void> Remove(std::vector<TopicPartition> partitions);
-  // Does what LogOwner::LookAt does. Returns false, and leaves `look` unchanged, if no thread here has the partition.
-  bool LookAt(const TopicPartition& partition, LogOwner::Look& look);
+  // Calls `callback` with the partition's log, on the thread that owns the log; see LogOwner::LookAt. Returns false,
+  // and leaves `callback` unchanged, if no thread here has the partition.
+  bool LookAt(const TopicPartition& partition, LogOwner::Look& callback);
   // Changes the number of threads per leader, 1 .. 64. Some partitions then change their thread. The others are fetched
   // without a break (FM-11). REQUIRES: no Add or Remove is running.
   asio::awaitable<void> Resize(int32_t num_replica_fetchers);
@@ -44,12 +45,13 @@ class FetcherManager {
 
   // Returns what each leader's threads have done since the last call. REQUIRES: num_replica_fetchers is 1.
   std::map<BrokerId, LeaderLoad> TakeLoads();
-  // Gives each leader at the end of a long link as many threads as LinkWidth says, and spreads the partitions that are
+  // Gives each leader with a long round trip as many threads as LinkWidth says, and spreads the partitions that are
   // behind over them. TakeLoads leaves these leaders out. Call it every LinkWidth::kStepPause.
   // REQUIRES: num_replica_fetchers is 1; no Add or Remove is running.
   asio::awaitable<void> TendLongLinks();
-  bool has_long_links() const { return !long_links_.empty(); }
-  // Do what ScalingStep says. If a thread cannot start, a notice says so and the partitions stay where they are.
+  bool has_long_links() const { return !far_leaders_.empty(); }
+  // These two carry out a ScalingStep: they give a leader's second thread a share of the partitions, or end it. If a
+  // thread cannot start, a notice says so and the partitions stay where they are.
   // REQUIRES: num_replica_fetchers is 1; no Add or Remove is running.
   asio::awaitable<void> ShareBulkPartitions(BrokerId leader);
   asio::awaitable<void> EndSecondThread(BrokerId leader);
@@ -65,7 +67,7 @@ class FetcherManager {
     int32_t fetcher_id = 0;
     auto operator<=>(const Key&) const = default;
   };
-  struct Taken {  // a thread's counters at the last TakeLoads
+  struct CounterSample {  // a thread's counters at one moment
     uint64_t bytes = 0, leader_losses = 0;
     std::chrono::nanoseconds fetching{};
   };
@@ -73,13 +75,13 @@ class FetcherManager {
     std::unique_ptr<FetcherThread> thread;
     std::map<TopicPartition, InitialFetchState> partitions;
     OneMinuteRate requests, bytes;  // of this thread
-    Taken taken;
-    bool has_backlog = false;  // at the last TendLongLinks
+    CounterSample last_sample;      // by SampleLoad; zero when the thread starts
+    bool has_backlog = false;       // some partition was behind at the last TendLongLinks
   };
 
-  struct LongLink {
-    LinkWidth width;
-    bool thread_was_refused = false;  // by the system
+  struct FarLeader {                  // a leader with a long round trip
+    LinkWidth width;                  // decides how many threads it gets
+    bool thread_was_refused = false;  // the system could not start a thread since the last decision
   };
   using Backlogs = std::vector<std::vector<TopicPartition>>;  // the partitions that are behind, by fetcher id
   using Transfers = std::map<std::pair<Key, Key>, std::vector<TopicPartition>>;  // from one thread to another
@@ -89,8 +91,8 @@ class FetcherManager {
   void Assign(const Key& key, const Endpoint& endpoint, std::vector<InitialFetchState> partitions);
   asio::awaitable<void> Reassign(std::vector<TopicPartition> partitions, Key from, Key to);
   std::vector<TopicPartition> BulkPartitionsByLag(const Key& key, int64_t lag_min = 0) const;  // the largest lag first
-  static BulkLoad TakeLoad(Slot& slot);
-  LinkLoad TakeLinkLoad(BrokerId leader, Backlogs& backlogs);
+  static BulkLoad SampleLoad(Slot& slot);  // returns the load since the last sample
+  LinkLoad SampleFarLoad(BrokerId leader, Backlogs& backlogs);
   Transfers PlanThreads(BrokerId leader, Backlogs backlogs, size_t threads) const;
   void StopEmptyThreads();
   FetcherThreadMetrics MetricsOf(Slot& slot) const;
@@ -101,9 +103,10 @@ class FetcherManager {
   const std::string name_;
   FetchEvents& events_;
   FetchCounters& counters_;
-  std::map<Key, Slot> threads_;  // invariant: those of one leader have the same endpoint
-  std::map<BrokerId, LongLink> long_links_;
-  // The partitions that Reassign is taking from their thread, with the looks that wait for that.
+  std::map<Key, Slot> threads_;  // invariant: all threads of one leader have the same endpoint
+  std::map<BrokerId, FarLeader> far_leaders_;
+  // The partitions that Reassign is removing from their thread. Callbacks of LookAt wait here until the thread has
+  // released the log.
   absl::flat_hash_map<TopicPartition, std::vector<LogOwner::Look>> reassigned_;
   absl::flat_hash_set<TopicPartition> leaving_;     // removed, but their thread may still use them
   absl::flat_hash_map<TopicPartition, Key> owner_;  // invariant: owner_[p] == k iff threads_[k].partitions has p

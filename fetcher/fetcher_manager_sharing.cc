@@ -24,11 +24,11 @@ int64_t LagOf(const InitialFetchState& partition) { return partition.progress->L
 
 }  // namespace
 
-BulkLoad FetcherManager::TakeLoad(Slot& slot) {
+BulkLoad FetcherManager::SampleLoad(Slot& slot) {
   const LaneCounters& bulk = BulkCountersOf(*slot.thread);
-  Taken now{.bytes = bulk.bytes, .fetching = std::chrono::nanoseconds(bulk.fetching_ns)};
+  CounterSample now{.bytes = bulk.bytes, .fetching = std::chrono::nanoseconds(bulk.fetching_ns)};
   for (const LaneCounters& lane : slot.thread->lane_counters()) now.leader_losses += lane.leader_losses;
-  const Taken before = std::exchange(slot.taken, now);
+  const CounterSample before = std::exchange(slot.last_sample, now);
   return {.partitions = bulk.partitions,
           .bytes = now.bytes - before.bytes,
           .fetching = now.fetching - before.fetching,
@@ -39,7 +39,8 @@ BulkLoad FetcherManager::TakeLoad(Slot& slot) {
 std::map<BrokerId, LeaderLoad> FetcherManager::TakeLoads() {
   std::map<BrokerId, LeaderLoad> loads;
   for (auto& [key, slot] : threads_)
-    if (!long_links_.contains(key.leader)) loads[key.leader].at(static_cast<size_t>(key.fetcher_id)) = TakeLoad(slot);
+    if (!far_leaders_.contains(key.leader))
+      loads[key.leader].at(static_cast<size_t>(key.fetcher_id)) = SampleLoad(slot);
   return loads;
 }
 
@@ -48,43 +49,44 @@ asio::awaitable<void> FetcherManager::TendLongLinks() {
   for (const auto& [key, slot] : threads_) {
     leaders.insert(key.leader);
     const bool is_long = LinkWidth::IsLong(RoundTripOf(*slot.thread));
-    if (is_long) long_links_.try_emplace(key.leader);
+    if (is_long) far_leaders_.try_emplace(key.leader);
     if (is_long || key.fetcher_id > 0) kept.insert(key.leader);
   }
-  std::erase_if(long_links_, [&](const auto& link) { return !kept.contains(link.first); });
-  for (auto& [leader, link] : long_links_) {
+  std::erase_if(far_leaders_, [&](const auto& entry) { return !kept.contains(entry.first); });
+  for (auto& [leader, state] : far_leaders_) {
     Backlogs backlogs;
-    LinkLoad load = TakeLinkLoad(leader, backlogs);
+    LinkLoad load = SampleFarLoad(leader, backlogs);
     load.brokers = leaders.size();
-    load.is_refused = std::exchange(link.thread_was_refused, false) || load.is_refused;
-    const Transfers transfers = PlanThreads(leader, std::move(backlogs), link.width.Decide(load, config_.clock->Now()));
+    load.is_refused = std::exchange(state.thread_was_refused, false) || load.is_refused;
+    const Transfers transfers =
+        PlanThreads(leader, std::move(backlogs), state.width.Decide(load, config_.clock->Now()));
     for (const auto& [keys, partitions] : transfers) {
       if (closed_) co_return;
       co_await Reassign(partitions, keys.first, keys.second);
-      link.thread_was_refused = link.thread_was_refused || !threads_.contains(keys.second);
+      state.thread_was_refused = state.thread_was_refused || !threads_.contains(keys.second);
     }
     if (!transfers.empty()) Tend();
   }
 }
 
-LinkLoad FetcherManager::TakeLinkLoad(BrokerId leader, Backlogs& backlogs) {
-  LinkLoad link;
+LinkLoad FetcherManager::SampleFarLoad(BrokerId leader, Backlogs& backlogs) {
+  LinkLoad total;
   bool is_down = false;
   for (auto& [key, slot] : threads_) {
     if (key.leader != leader) continue;
-    const BulkLoad load = TakeLoad(slot);
-    link.round_trip = std::max(link.round_trip, RoundTripOf(*slot.thread));
-    link.bytes += load.bytes;
-    if (load.has_lost_leader || !load.is_running) link.is_refused = true;
+    const BulkLoad load = SampleLoad(slot);
+    total.round_trip = std::max(total.round_trip, RoundTripOf(*slot.thread));
+    total.bytes += load.bytes;
+    if (load.has_lost_leader || !load.is_running) total.is_refused = true;
     if (key.fetcher_id == 0) is_down = load.has_lost_leader;
     backlogs.resize(static_cast<size_t>(key.fetcher_id) + 1);
     if (load.bytes > 0 || slot.has_backlog) backlogs.back() = BulkPartitionsByLag(key, /*lag_min=*/1);
     slot.has_backlog = !backlogs.back().empty();
-    link.partitions += backlogs.back().size();
-    if (slot.has_backlog) link.waited += load.fetching;
+    total.partitions += backlogs.back().size();
+    if (slot.has_backlog) total.waited += load.fetching;
   }
-  link.is_refused = link.is_refused && !(is_down && link.bytes == 0);
-  return link;
+  total.is_refused = total.is_refused && !(is_down && total.bytes == 0);
+  return total;
 }
 
 FetcherManager::Transfers FetcherManager::PlanThreads(BrokerId leader, Backlogs backlogs, size_t threads) const {
@@ -163,10 +165,10 @@ asio::awaitable<void> FetcherManager::Reassign(std::vector<TopicPartition> parti
   }
   co_await Remove(std::move(partitions));
   if (closed_) co_return;
-  // No thread has the logs now. A look may change a log's settings, so it must not get nullptr.
+  // No thread has the logs now. A callback may change a log's settings, so it must not get nullptr.
   for (const InitialFetchState& state : states) {
-    const auto looks = reassigned_.extract(state.partition);
-    for (const LogOwner::Look& look : looks.mapped()) look(state.log);
+    const auto callbacks = reassigned_.extract(state.partition);
+    for (const LogOwner::Look& callback : callbacks.mapped()) callback(state.log);
   }
   Assign(to, endpoint, std::move(states));
   threads_.at(to).has_backlog = true;

@@ -150,7 +150,7 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       old_copies_(logs_, config_.fetcher, reporter_),
       planner_(copies_, old_copies_),
       log_opener_(logs_, copies_, old_copies_, config_.fetcher.flush_mode,
-                  WatchingSource(config_.fetcher).ComparesRecords()),
+                  WatchingSource(config_.fetcher).role() == FetcherRole::kConsumer),
       progress_(copies_, log_dirs_, leaders_),
       keys_(io, config_, source_->metadata(), logs_, progress_, reporter_),
       events_(std::make_unique<Events>(*this)),

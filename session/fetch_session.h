@@ -40,7 +40,7 @@ struct FetchPartitionData {
 class FetchSession {
  public:
   // Adds the partition, or changes its data, from the next request on. If the leader grants no session, a partition
-  // whose data changes moves behind the others: the leader serves them in the order of the request, and so each gets
+  // whose data changes moves after the others: the leader serves them in the order of the request, and so each gets
   // its turn.
   void Set(const TopicPartition& partition, const FetchPartitionData& data);
   void Remove(const TopicPartition& partition);
@@ -49,8 +49,8 @@ class FetchSession {
   // True if there is nothing to fetch and nothing to tell the leader (FT-23).
   bool Idle() const { return partitions_.empty() && forgotten_.empty(); }
   bool WantsNone() const { return partitions_.empty(); }
-  size_t forgotten() const { return forgotten_.size(); }  // removed partitions that the leader does not know of yet
-  bool Forgets(const TopicPartition& partition) const { return forgotten_.contains(partition); }  // it is one of them
+  size_t forgotten() const { return forgotten_.size(); }  // removals that the next request will send
+  bool Forgets(const TopicPartition& partition) const { return forgotten_.contains(partition); }  // see forgotten()
   // Fills session id, epoch, topics and forgotten topics of `request`. From then on the session counts the request as
   // sent: send it, or call OnSendError. `use_topic_ids`: the broker has Fetch 13; ids are used if every partition has
   // one. A switch between ids and names starts a new session, since the leader would refuse it (FS-05).
@@ -61,7 +61,7 @@ class FetchSession {
     kUse,   // use the response's partitions
     kDrop,  // ignore the response and pause; the next request is a full one
   };
-  // Judges the response to the last request (FS-09..FS-11, FS-13). kDrop for an error, another session, a partition
+  // Checks the response to the last request (FS-09..FS-11, FS-13). kDrop for an error, another session, a partition
   // that was not asked for, or one that is named twice.
   Verdict OnResponse(const FetchResponse& response);
   void OnSendError() { StartOver(); }  // FS-12
@@ -86,9 +86,9 @@ class FetchSession {
     bool told = false;        // some request has named it since it was added: a response may do so too
     bool known = false;       // the leader has it in the session: a removal must be sent
     bool dirty = false;       // listed in changed_
-    size_t changed_at = 0;    // where
+    size_t changed_at = 0;    // invariant: if dirty, changed_[changed_at] points to this partition
     uint64_t answered = 0;    // number of the last response that named it
-    std::list<Partition*>::iterator place;
+    std::list<Partition*>::iterator place;  // its entry in order_
   };
   using IdKey = std::pair<Uuid, int32_t>;
 
@@ -103,17 +103,17 @@ class FetchSession {
   Partition* Find(const FetchableTopicResponse& topic, int32_t partition) const;
 
   absl::flat_hash_map<TopicPartition, std::unique_ptr<Partition>> partitions_;
-  absl::flat_hash_map<IdKey, Partition*> by_id_;
-  std::list<Partition*> order_;                    // the order of a full request: see Set
+  absl::flat_hash_map<IdKey, Partition*> by_id_;   // exactly the partitions that have a topic id
+  std::list<Partition*> order_;                    // every partition once, in the order of a full request: see Set
   std::vector<Partition*> changed_;                // since the last build; their `dirty` is set. nullptr: removed
   std::multimap<TopicPartition, Uuid> forgotten_;  // removed here, but still in the leader's session
   absl::flat_hash_set<IdKey> forgotten_ids_;       // those of them that have a topic id
   std::vector<FetchTopic> spare_topics_;           // of earlier requests: their memory is reused
   std::vector<ForgottenTopic> spare_forgotten_topics_;
-  int32_t without_id_ = 0;  // partitions whose topic id is unknown
-  int32_t session_id_ = 0;
-  int32_t session_epoch_ = 0;
-  bool start_over_ = false;
+  int32_t without_id_ = 0;       // number of partitions whose topic id is unknown
+  int32_t session_id_ = 0;       // chosen by the leader; 0: there is no session
+  int32_t session_epoch_ = 0;    // 0: the next request is a full one
+  bool start_over_ = false;      // the next Build sets session_epoch_ to 0
   bool with_topic_ids_ = false;  // of the last build
   bool full_ = true;             // the last build was a full request
   size_t full_size_ = 0;         // number of partitions in it

@@ -14,8 +14,8 @@ namespace {
 constexpr int16_t kFetchVersionByName = 12;
 constexpr std::chrono::milliseconds kConnectionBackoff{50};
 constexpr std::chrono::milliseconds kConnectionBackoffMax{1000};
-// How often to look whether a quota allows more, when all that is left to fetch is throttled.
-constexpr std::chrono::milliseconds kQuotaLook{50};
+// How often to check the quota while all partitions with records to fetch are throttled.
+constexpr std::chrono::milliseconds kQuotaCheckInterval{50};
 // Maintenance and retries wait for the end of a round.
 constexpr int kResponsesPerRoundMax = 8;
 
@@ -71,11 +71,14 @@ asio::awaitable<void> FetchLane::Run() {
 asio::awaitable<void> FetchLane::RunRounds() {
   PartitionQueues& queues = partitions_.queues();
   while (!run_.over()) {
+    // Add and remove partitions, and maintain their logs.
     ApplyCommands();
     TransferLeaving();
     if (maintenance_.Due()) co_await maintenance_.MaintainSomeLogs();
     if (maintenance_.TimedFlushesDue()) maintenance_.StartTimedFlushes(WhenFlushed());
     CompactSomeLogs();
+
+    // Truncate the logs that diverge from the leader's, or ask the leader where they do.
     if (!run_.fetch_under_way && queues.HasLocalWork()) co_await PreparePartitions();
     if (run_.stopping()) break;
     if (CommandsWait()) continue;  // a fetch that is sent now would hold them up
@@ -83,6 +86,8 @@ asio::awaitable<void> FetchLane::RunRounds() {
     const TimePoint next_due = partitions_.WakeDelayed(now);
     if (!run_.fetch_under_way && queues.HasLocalWork()) continue;
     queries_.Start();
+
+    // Fetch, append, and advance the high watermarks.
     if (run_.fetch_under_way || StartFetch()) {
       co_await FinishFetch();
     } else {
@@ -95,17 +100,19 @@ asio::awaitable<void> FetchLane::PreparePartitions() {
   between_rounds_ = true;  // this may connect first
   const absl::StatusOr<bool> truncation_on_fetch = co_await leader_.SupportsTruncationOnFetch();
   absl::StatusOr<bool> topic_ids = truncation_on_fetch;
-  if (topic_ids.ok() && config_.ComparesRecords()) topic_ids = co_await leader_.SupportsTopicIds();
+  if (topic_ids.ok() && config_.role() == FetcherRole::kConsumer) topic_ids = co_await leader_.SupportsTopicIds();
   between_rounds_ = false;
   if (!topic_ids.ok()) {
     co_await OnConnectionError(topic_ids.status());
     co_return;
   }
+
   truncator_.SetTruncationOnFetch(*truncation_on_fetch);
   PartitionQueues& queues = partitions_.queues();
   std::vector<FollowedPartition*> diverged;
   while (FollowedPartition* partition = queues.TakeLocal(FetchState::kTruncating)) diverged.push_back(partition);
   truncator_.TruncateByLeaderEnd(diverged);
+
   while (!run_.stopping()) {
     FollowedPartition* const partition = queues.TakeLocal(FetchState::kLookingUpEpoch);
     if (partition == nullptr) break;
@@ -117,6 +124,8 @@ asio::awaitable<void> FetchLane::PreparePartitions() {
       queues.EnqueueQuery(*partition);
     }
   }
+
+  // Only a copy of another cluster has topics to check.
   if (!topic_check_.has_work() || run_.over()) co_return;
   ApplyCommands();
   between_rounds_ = true;
@@ -144,6 +153,8 @@ asio::awaitable<void> FetchLane::FinishFetch() {
     co_await OnConnectionError(fetch->status);
     co_return;
   }
+
+  // Write the records. If the next response arrives meanwhile, its writes may start too.
   WaitTimer writing(is_behind_ ? clocks_.disk : nullptr);
   bool is_used = StartWrites(*fetch, began);
   for (int responses = 1; is_used && responses < kResponsesPerRoundMax && run_.fetch_under_way; ++responses) {
@@ -157,6 +168,7 @@ asio::awaitable<void> FetchLane::FinishFetch() {
     while (fetch->writes > 0) co_await run_.progress.Wait();
     std::exchange(fetch, &next)->exchange.frame.reset();
   }
+
   while (fetch->writes > 0) co_await run_.progress.Wait();
   fetch->exchange.frame.reset();
   writing.Set(nullptr);
@@ -191,6 +203,7 @@ bool FetchLane::StartWrites(Fetch& fetch, TimePoint awaited_since) {
   topic_check_.OnResponse();
   const std::optional<std::span<const FetchedRecords>> fetched = responses_.Process(fetch.exchange.response);
   if (!fetched) return false;
+
   connection_failures_ = 0;
   NoteBacklog(fetch.exchange, *fetched);
   for (const FetchedRecords& records : *fetched) {
@@ -198,6 +211,7 @@ bool FetchLane::StartWrites(Fetch& fetch, TimePoint awaited_since) {
     if (records.evidence) transfers_.ChooseLane(*records.partition, *records.evidence);
   }
   transfers_.MarkWaitingAsLeaving();
+
   if (MayFetchAhead() && IsUndisturbed()) StartFetch();
   for (const FetchedRecords& records : *fetched) StartWrite(records, fetch);
   if (kind_ == LaneKind::kBulk && fetch.exchange.response.throttle_time_ms == 0) {
@@ -215,12 +229,12 @@ asio::awaitable<void> FetchLane::WaitForSomethingToFetch(TimePoint next_due) {
   if (wait.count() > 0) {
     pause = std::min(pause, wait);
   } else if (quota_.LeavesOut()) {
-    pause = std::min<std::chrono::nanoseconds>(pause, kQuotaLook);
+    pause = std::min<std::chrono::nanoseconds>(pause, kQuotaCheckInterval);
   }
   const bool wants_none = partitions_.session().WantsNone();
   const bool is_throttled = (wait.count() > 0 && !wants_none) || quota_.LeavesOut();
   const WaitTimer throttled(is_throttled ? clocks_.throttle : nullptr);
-  if (kind_ == LaneKind::kBulk) is_behind_ = true;  // its next partition will be
+  if (kind_ == LaneKind::kBulk) is_behind_ = true;  // a partition comes to this lane only to catch up
   without_work_ = true;
   co_await Sleep(pause);
   without_work_ = false;
@@ -254,6 +268,7 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
     fetch.status = topic_ids.status();
     co_return;
   }
+
   FetchSession& session = partitions_.session();
   FetchRequest& request = fetch.exchange.request;
   request.max_wait_ms = session.WantsNone() ? 0 : static_cast<int32_t>(partitions_.LongPollWait(wait_max_).count());
@@ -265,6 +280,7 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
     const int64_t allowed = config_.rate_limit->BytesNow(config_.clock->Now(), Overdraft());
     request.max_bytes = static_cast<int32_t>(std::clamp<int64_t>(allowed, 1, request.max_bytes));
   }
+
   session.Build(request, *topic_ids);
   partitions_.tombstones().OnRequestBuilt();
   reports_.counters.fetches.fetch_add(1, std::memory_order_relaxed);

@@ -4,7 +4,7 @@
 // The loop is one coroutine. Beside it, on the same thread, run the fetch under way, the writes of two responses,
 // queries to the leader, flushes and deletions of files. No other thread touches a lane; counters may be read.
 //
-// One round, for a follower that fetches as a consumer (replica id -1):
+// One round, for a fetcher without a replica id:
 //   1. Response N is processed: batch headers are checked, fetch offsets advance.
 //   2. Fetch N+1 is sent.
 //   3. The records of N are checked and written while the leader works.
@@ -98,9 +98,9 @@ class FetchLane {
   };
   struct Fetch {
     FetchExchange exchange;
-    absl::Status status;
-    bool ended = false;
-    size_t writes = 0;  // of its records, under way
+    absl::Status status;  // valid once `ended` is set
+    bool ended = false;   // the response has arrived, or the request has failed
+    size_t writes = 0;    // under way; they point into exchange.frame, which is kept until this is 0
   };
 
   // --- partitions that are added, removed or transferred: fetch_lane_partitions.cc
@@ -128,7 +128,7 @@ class FetchLane {
   asio::awaitable<void> Send(Fetch& fetch);
   // True if the next fetch may be sent before the records of the last response are written. A replica must wait, since
   // its fetch offset tells the leader which records it holds. In durable mode a copy waits until they are on the disk.
-  bool MayFetchAhead() const { return config_.replica_id < BrokerId{0} && config_.flush_mode == FlushMode::kCached; }
+  bool MayFetchAhead() const { return !FetchesAsReplica(config_.role()) && config_.flush_mode == FlushMode::kCached; }
   std::chrono::nanoseconds WaitForRate() const;
   // The tail and idle lanes may exceed the rate limit a little: partitions in sync go first.
   ByteRateLimit::Duration Overdraft() const {
@@ -170,6 +170,7 @@ class FetchLane {
   std::vector<PendingRelease> to_remove_;
   std::vector<PendingRelease> still_flushing_;
 
+  // Used in turn. At most one fetch is under way at a time.
   std::array<Fetch, kResponsesMax> fetches_;
   size_t last_fetch_ = 0;        // index of the fetch under way, or else of the last one
   int connection_failures_ = 0;  // in a row

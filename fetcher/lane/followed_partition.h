@@ -21,9 +21,9 @@ enum class QuotaPlace { kNone, kWatched, kLeftOut };
 enum class TopicTrust : uint8_t {
   kById,     // fetches name the topic id, or a controller says so
   kInDoubt,  // last records are compared before the next fetch
-  kComparing,
-  kCompared,  // and no response was accepted since
-  kUnbroken,  // by an error or a pause, since it was compared
+  kComparing,  // the comparison is under way
+  kCompared,  // the comparison has passed, and no response was accepted since
+  kUnbroken,  // responses have followed the comparison without an error or a pause
 };
 
 // After a failed background flush, a partition recovers only when both a write and a flush have succeeded. A write
@@ -42,9 +42,9 @@ struct FollowedPartition {
   PartitionFetchState fetch;
   FlushRetry flush_retry = FlushRetry::kNone;
 
-  // --- whether the topic is still the same
+  // --- only for FetcherRole::kConsumer: whether the topic is still the same
   TopicTrust trust = TopicTrust::kById;
-  RepeatedFinding older_leader;  // than the log's last record
+  RepeatedFinding older_leader;  // the leader seems older than the log's last record
 
   // --- truncation
   EpochEndOffset leader_end;      // where one of the leader's epochs ends, by its last response about that
@@ -53,8 +53,11 @@ struct FollowedPartition {
   int damaged_responses = 0;      // in a row
 
   // --- what the last response showed
-  std::optional<int64_t> lag;        // offsets behind the leader's high watermark; nullopt: not known
-  uint64_t bytes_being_written = 0;  // fetched, but not in the log yet
+  // Offsets from the fetch offset to the leader's high watermark, at least 0. nullopt: no response was accepted since
+  // the partition last became kFetching.
+  std::optional<int64_t> lag;
+  // Above 0 from the response until its write ends. Meanwhile the lane accepts no more records for the partition.
+  uint64_t bytes_being_written = 0;
 
   // --- replication quota
   QuotaPlace quota_place = QuotaPlace::kNone;
@@ -70,7 +73,7 @@ struct FollowedPartition {
   TimePoint maintained_at, compaction_looked_at;
   bool is_acknowledging = false;  // has no effect; released programs may name it
 
-  // --- of a broker's replica
+  // --- only for FetcherRole::kFollower
   // -1: the leader keeps none. nullopt: no response was accepted since the leader epoch began or the log was truncated.
   std::optional<Offset> leader_tombstone_bound;
   std::optional<Offset> copy_again_from;  // in the state kTruncating it counts instead of `leader_end`

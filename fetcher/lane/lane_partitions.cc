@@ -22,9 +22,6 @@ constexpr int64_t kThrottledBytesMin = 64 << 10;
 // This many damaged responses in a row mean that the leader's log is damaged, not the network.
 constexpr int kDamagedResponsesMax = 3;
 
-// Kafka takes twice as long for a response that its remote store cannot fill.
-constexpr std::chrono::milliseconds kWithheldLookEvery{250};
-
 void Check(bool holds, const char* what, const FollowedPartition& partition) {
   if (holds) return;
   CheckFailed(__FILE__, __LINE__, absl::StrCat("check failed: ", what, ": ", partition.ToString()).c_str());
@@ -85,16 +82,17 @@ void LanePartitions::IncludeInFetch(FollowedPartition& partition) {
   data.partition_max_bytes = BytesToAskFor(partition);
   data.current_leader_epoch = partition.fetch.current_leader_epoch;
   data.last_fetched_epoch = partition.fetch.last_fetched_epoch.value_or(LeaderEpoch{});
-  if (config_.IsOfBroker() && partition.log().compacted()) data.compacted_offset = partition.log().compacted_offset();
+  if (config_.role() == FetcherRole::kFollower && partition.log().compacted())
+    data.compacted_offset = partition.log().compacted_offset();
   session_.Set(partition.name(), data);
   WatchForQuota(partition);
 }
 
 Offset LanePartitions::LogStartToReport(FollowedPartition& partition) {
-  if (config_.replica_id < BrokerId{0}) return Offset{-1};
+  if (!FetchesAsReplica(config_.role())) return Offset{-1};
   PartitionLog& log = partition.log();
   const Offset start = log.log_start_offset(), stored = log.stored_log_start_offset();
-  if (stored == start || !config_.IsOfBroker()) return start;
+  if (stored == start || config_.role() != FetcherRole::kFollower) return start;
 
   const bool is_requested = std::exchange(unstored_starts_[partition.name()], start) == start;
   if (is_requested) return stored;
@@ -116,7 +114,7 @@ void LanePartitions::ReportStoredLogStarts() {
 }
 
 void LanePartitions::UpdateLogStart(FollowedPartition& partition) {
-  if (config_.replica_id >= BrokerId{0} && session_.Wants(partition.name())) IncludeInFetch(partition);
+  if (FetchesAsReplica(config_.role()) && session_.Wants(partition.name())) IncludeInFetch(partition);
 }
 
 void LanePartitions::ExcludeFromFetch(FollowedPartition& partition) {
@@ -140,17 +138,6 @@ void LanePartitions::Become(FollowedPartition& partition, FetchState next) {
   queues_.Enqueue(partition);
 }
 
-void LanePartitions::Doubt(FollowedPartition& partition) {
-  if (partition.trust == TopicTrust::kById) return;
-  partition.trust = TopicTrust::kInDoubt;
-  if (partition.fetch.delayed_until) return;  // WakeDelayed continues
-  if (partition.fetch.state() != FetchState::kFetching) {
-    queues_.Drop(partition);
-    partition.fetch.Become(FetchState::kFetching);  // what it waited for comes up again
-  }
-  Become(partition, FetchState::kLookingUpEpoch);
-}
-
 void LanePartitions::ForgetLeaderOffsets(FollowedPartition& partition) {
   session_.StartOver();
   partition.leader_tombstone_bound.reset();
@@ -160,7 +147,7 @@ void LanePartitions::ForgetLeaderOffsets(FollowedPartition& partition) {
 void LanePartitions::Delay(FollowedPartition& partition, std::chrono::milliseconds wait) {
   SLIP_DEBUG("retry", partition.name().ToString(), ": again in ", wait.count(), " ms");
   ExcludeFromFetch(partition);
-  // What is to be done with it waits too.
+  // Its queued truncation or query waits too.
   queues_.Drop(partition);
   partition.fetch.Delay(config_.clock->Now(), wait);
   Doubt(partition);
@@ -216,7 +203,7 @@ void LanePartitions::MarkCopied(FollowedPartition& partition) {
 
 void LanePartitions::ReportIfLasting(FollowedPartition& partition, absl::string_view request, KafkaError error) {
   if (IsRetriable(error)) return;
-  if (config_.watches_source) {
+  if (WatchesSource(config_.role())) {
     if (error == KafkaError::kPolicyViolation) return NoteHeldBack(KafkaErrorName(error), 0);
     if (!absl::IsUnavailable(StatusOfRefusal(error, partition.name().topic, "source"))) {
       partition.fetch.failed = true;
@@ -226,35 +213,6 @@ void LanePartitions::ReportIfLasting(FollowedPartition& partition, absl::string_
   ReportFailure(
       partition,
       WithKafkaError(absl::FailedPreconditionError(absl::StrCat(request, ": ", KafkaErrorName(error))), error));
-}
-
-void LanePartitions::NoteThrottling(const FetchResponse& response) {
-  if (!config_.watches_source) return;
-  if (response.throttle_time_ms > 0) NoteHeldBack("a quota", response.throttle_time_ms);
-  if (response.error_code == KafkaError::kPolicyViolation)
-    NoteHeldBack(KafkaErrorName(response.error_code), response.throttle_time_ms);
-}
-
-void LanePartitions::NoteWithheld(int64_t record_bytes, bool serves_behind, TimePoint now) {
-  // A replica reads no remote records, and partitions that are behind leave the idle lane.
-  if (!config_.watches_source || config_.replica_id >= BrokerId{0} || kind_ == LaneKind::kIdle) return;
-  const FollowedPartition* waiting = nullptr;
-  if (!serves_behind) {
-    if (now < withheld_look_at_) return;
-    withheld_look_at_ = now + kWithheldLookEvery;
-    // A response in a session does not name a partition without news.
-    for (const auto& [name, partition] : by_name_)
-      if (partition->lag > 0 && session_.Wants(name) && (waiting == nullptr || name < waiting->name()))
-        waiting = partition.get();
-  }
-  const bool is_withheld = response_limit_.OnResponse(ResponseBytes(), record_bytes, waiting != nullptr);
-  if (is_withheld && waiting != nullptr && held_back_.Add(now, {}))
-    reports_.events.OnNotice(WithheldLine(reports_.leader_address(), waiting->name(), waiting->fetch.fetch_offset));
-}
-
-void LanePartitions::NoteHeldBack(absl::string_view how, int32_t throttle_time_ms) {
-  if (held_back_.Add(config_.clock->Now(), std::chrono::milliseconds(throttle_time_ms)))
-    reports_.events.OnNotice(HeldBack::Line(reports_.leader_address(), how));
 }
 
 void LanePartitions::DropResponse(FollowedPartition& partition, const absl::Status& why) {

@@ -50,8 +50,6 @@ class LanePartitions {
   void BecomeFetching(FollowedPartition& partition);
   // Takes it out of fetch requests and queues it for what `next` says. REQUIRES: `next` is not kFetching.
   void Become(FollowedPartition& partition, FetchState next);
-  // Lets TopicCheck compare it before the next fetch, unless fetches name its topic id. Every delay does so too.
-  void Doubt(FollowedPartition& partition);
 
   // --- fetch requests
   // Call it also after the fetch offset or another field has changed. REQUIRES: its fetch.IsFetched().
@@ -85,19 +83,23 @@ class LanePartitions {
   TimePoint WakeDelayed(TimePoint now);
   // Reports an error that only rarely goes away by itself, and tries again less and less often.
   void MarkFailed(FollowedPartition& partition, const absl::Status& why);
-  // Reports an error code of the leader if retries alone cannot help, such as missing rights.
+  // Reports an error code of the leader if retries alone cannot help, such as a missing permission.
   void ReportIfLasting(FollowedPartition& partition, absl::string_view request, KafkaError error);
-  // Reports a source that has throttled this client for a long time.
-  void NoteThrottling(const FetchResponse& response);
-  // Adapts the size of responses to a source that withholds records, and reports it if that lasts. `serves_behind`: the
-  // response has records of a partition that is behind, or was.
-  void NoteWithheld(int64_t record_bytes, bool serves_behind, TimePoint now);
   // Call when records were written, or none are left to fetch. Ends a failure and reports that, unless a flush
   // has to succeed first (FlushRetry).
   void MarkCopied(FollowedPartition& partition);
   // Call when its records in the response are damaged. Fetches them again (FT-32). After several such responses in a
   // row the leader's own log must be damaged, which counts as a failure.
   void DropResponse(FollowedPartition& partition, const absl::Status& why);
+
+  // --- only for copies of another cluster: source_watching.cc
+  // Lets TopicCheck compare the partition before its next fetch, unless fetches name its topic id. Delay calls it.
+  void Doubt(FollowedPartition& partition);
+  // Reports a source that has throttled this client for a long time.
+  void NoteThrottling(const FetchResponse& response);
+  // Adapts the size of responses to a source that withholds records, and reports it if that lasts. `serves_behind`: the
+  // response has records of a partition that is behind, or was.
+  void NoteWithheld(int64_t record_bytes, bool serves_behind, TimePoint now);
 
   LaneKind kind() const { return kind_; }
   LaneReports& reports() { return reports_; }
@@ -120,14 +122,14 @@ class LanePartitions {
   const LaneKind kind_;
   const LaneLimits limits_;
   LaneReports& reports_;
-  ByName by_name_;
+  ByName by_name_;  // owns the partitions; the members below point only to partitions in it
   FetchSession session_;
   PartitionQueues queues_;
-  std::vector<FollowedPartition*> delayed_;
+  std::vector<FollowedPartition*> delayed_;  // waiting for WakeDelayed; each is listed once
   ThrottledPartitions throttled_;
   ResponseSize response_size_;
   ResponseLimit response_limit_;
-  TimePoint withheld_look_at_;  // when NoteWithheld may go through all partitions again
+  TimePoint next_withheld_check_;  // when NoteWithheld may go through all partitions again
   HeldBack held_back_;
   LaneTombstones tombstones_;
   std::map<TopicPartition, Offset> unstored_starts_;  // log start offsets for which a checkpoint was requested

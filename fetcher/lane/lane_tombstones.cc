@@ -19,7 +19,7 @@ FollowerLog FollowerLogOf(const FollowedPartition& partition) {
 }  // namespace
 
 std::optional<Offset> LaneTombstones::OnResponse(FollowedPartition& partition, Offset leader_bound, bool has_hole) {
-  if (!config_.IsOfBroker()) return std::nullopt;
+  if (config_.role() != FetcherRole::kFollower) return std::nullopt;
 
   const bool has_bound = leader_bound >= Offset{0};
   if (has_bound)

@@ -24,7 +24,7 @@ double BytesBehind(const FetchedRecords& fetched) {
 // waits for all its writes, so a replica waits for the device only in the lane of those that catch up.
 WriteHint LaneWriter::HintFor(const FetchedRecords& fetched, size_t bytes) const {
   const bool catches_up = kind_ == LaneKind::kBulk && BytesBehind(fetched) > kCachedEndBytes;
-  if (config_.replica_id >= BrokerId{0} && !catches_up) return WriteHint::kAwaited;
+  if (FetchesAsReplica(config_.role()) && !catches_up) return WriteHint::kAwaited;
 
   if (bytes < kUncachedBytesMin) return WriteHint::kCached;
   return kind_ == LaneKind::kBulk ? WriteHint::kBulk : WriteHint::kUncached;
@@ -90,7 +90,7 @@ asio::awaitable<absl::Status> LaneWriter::MakeDurable(PartitionLog& log) {
 
 bool LaneWriter::MustFlush(const PartitionLog& log) const {
   if (config_.flush_mode == FlushMode::kDurable) return true;
-  if (config_.replica_id < BrokerId{0}) return false;
+  if (!FetchesAsReplica(config_.role())) return false;
   const Clock::TimePoint deadline = log.FlushDeadline(log.log_end_offset());
   return deadline != Clock::TimePoint::max() && deadline <= config_.clock->Now();
 }

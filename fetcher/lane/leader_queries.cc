@@ -67,7 +67,7 @@ asio::awaitable<absl::Status> LeaderQueries::LookUpEpochs() {
   for (FollowedPartition* partition : queues().querying())
     queries.push_back({partition->name(), partition->fetch.current_leader_epoch, *partition->log().latest_epoch()});
   const absl::StatusOr<std::vector<EpochAnswer>> answers = co_await leader_.OffsetsForLeaderEpoch(std::move(queries));
-  if (absl::IsUnimplemented(answers.status()) && config_.ComparesRecords()) {
+  if (absl::IsUnimplemented(answers.status()) && config_.role() == FetcherRole::kConsumer) {
     for (FollowedPartition* partition : queues().TakeQueried())
       OnEpochLookUpRefused(*partition, KafkaError::kUnsupportedVersion);
     co_return absl::OkStatus();

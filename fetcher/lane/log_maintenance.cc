@@ -6,17 +6,17 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kLogsPerLook = 32;  // that are looked at for compaction between two fetches
+constexpr size_t kCompactionChecksMax = 32;  // logs that are checked for compaction between two fetches
 // Between two fetches, so that records do not wait for long.
 constexpr std::chrono::milliseconds kMaintenancePerTurn{2};
 // An idle lane comes here twice a second only, and may have thousands of logs. It takes more turns, between which the
 // other lanes of the thread have theirs.
 constexpr std::chrono::milliseconds kMaintenancePerIdleRound{100};
-constexpr std::chrono::milliseconds kFlushLook{100};  // between two looks at the logs with a flush.ms
+constexpr std::chrono::milliseconds kFlushCheckInterval{100};  // for logs with a flush.ms
 
 }  // namespace
 
-FollowedPartition* LogMaintenance::TakeNext(std::vector<TopicPartition>& names) {
+FollowedPartition* LogMaintenance::PopNext(std::vector<TopicPartition>& names) {
   FollowedPartition* const partition = partitions_.Find(names.back());
   names.pop_back();
   return partition;
@@ -31,7 +31,7 @@ asio::awaitable<void> LogMaintenance::MaintainSomeLogs() {
   const auto at_most = partitions_.kind() == LaneKind::kIdle ? kMaintenancePerIdleRound : kMaintenancePerTurn;
   TimePoint turn_began = began;
   while (!to_maintain_.empty() && !run_.over()) {
-    if (FollowedPartition* const partition = TakeNext(to_maintain_)) Maintain(*partition);
+    if (FollowedPartition* const partition = PopNext(to_maintain_)) Maintain(*partition);
     const TimePoint now = config_.clock->Now();
     if (now - began > at_most) break;
     if (now - turn_began <= kMaintenancePerTurn) continue;
@@ -71,7 +71,7 @@ bool LogMaintenance::PollCompaction() {
 }
 
 std::optional<Offset> LogMaintenance::UpdateTombstones(FollowedPartition& partition) {
-  if (!config_.IsOfBroker() || !partition.log().compacted()) return std::nullopt;
+  if (config_.role() != FetcherRole::kFollower || !partition.log().compacted()) return std::nullopt;
 
   partitions_.tombstones().Update(partition);
   partitions_.UpdateLogStart(partition);
@@ -87,8 +87,8 @@ bool LogMaintenance::StartCompaction() {
     next_compaction_ = now + config_.compaction.backoff;
     to_compact_ = partitions_.SortedNames();
   }
-  for (size_t i = 0; i < kLogsPerLook && !to_compact_.empty() && cleaner_.log() == nullptr; ++i) {
-    FollowedPartition* const partition = TakeNext(to_compact_);
+  for (size_t i = 0; i < kCompactionChecksMax && !to_compact_.empty() && cleaner_.log() == nullptr; ++i) {
+    FollowedPartition* const partition = PopNext(to_compact_);
     if (partition == nullptr || partition->fetch.failed) continue;
     partition->compaction_looked_at = now;
     const std::optional<Offset> bound = UpdateTombstones(*partition);
@@ -111,11 +111,11 @@ bool LogMaintenance::WatchFlushTime(const FollowedPartition& partition) {
   const TimePoint deadline = partition.log().FlushDeadline(partition.log().log_end_offset());
   if (deadline == TimePoint::max() || deadline == TimePoint::min()) return false;
   flushed_by_time_.insert(partition.name());
-  return deadline <= config_.clock->Now() + kFlushLook + config_.replica_fetch_wait_max;
+  return deadline <= config_.clock->Now() + kFlushCheckInterval + config_.replica_fetch_wait_max;
 }
 
 void LogMaintenance::StartTimedFlushes(const FlushEnded& ended) {
-  next_flush_look_ = config_.clock->Now() + kFlushLook;
+  next_flush_check_ = config_.clock->Now() + kFlushCheckInterval;
   for (const TopicPartition& name : std::exchange(flushed_by_time_, {})) {
     FollowedPartition* const partition = partitions_.Find(name);
     if (partition == nullptr) continue;

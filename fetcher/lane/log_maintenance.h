@@ -51,7 +51,7 @@ class LogMaintenance {
   // flushed anyway.
   void FlushIfDue(FollowedPartition& partition, FlushEnded ended);
   // Flushes the logs that have had no write since, but whose flush.ms ends before the lane is here again.
-  bool TimedFlushesDue() const { return !flushed_by_time_.empty() && config_.clock->Now() >= next_flush_look_; }
+  bool TimedFlushesDue() const { return !flushed_by_time_.empty() && config_.clock->Now() >= next_flush_check_; }
   void StartTimedFlushes(const FlushEnded& ended);
   bool IsFlushing(const PartitionLog& log) const;
   // Call when an fsync of the log has ended, in the lane that has the partition now.
@@ -69,13 +69,13 @@ class LogMaintenance {
 
  private:
   asio::awaitable<void> Flush(PartitionLog& log, std::shared_ptr<absl::Status> flushed);
-  // Returns true if flush.ms or a retry needs a flush now. If one is needed later, StartTimedFlushes looks again.
+  // Returns true if flush.ms or a retry needs a flush now. If one is needed later, StartTimedFlushes checks again.
   bool WatchFlushTime(const FollowedPartition& partition);
   void Maintain(FollowedPartition& partition);
   // Returns the bound for the next round of compaction; nullopt: the log is no replica of a compacted partition.
   std::optional<Offset> UpdateTombstones(FollowedPartition& partition);
   FollowedPartition* BeingCompacted();                              // nullptr: none of this lane
-  FollowedPartition* TakeNext(std::vector<TopicPartition>& names);  // nullptr: it has left the lane
+  FollowedPartition* PopNext(std::vector<TopicPartition>& names);  // nullptr: it has left the lane
 
   IoQueue& queue_;
   const FetcherConfig& config_;
@@ -88,7 +88,7 @@ class LogMaintenance {
   std::vector<TopicPartition> to_maintain_, to_compact_;  // logs still to do in this round
   TimePoint next_maintenance_ = TimePoint::min(), next_compaction_ = TimePoint::min();
   std::set<TopicPartition> flushed_by_time_;  // logs that need a flush even if no write follows
-  TimePoint next_flush_look_ = TimePoint::min();
+  TimePoint next_flush_check_ = TimePoint::min();
 };
 
 }  // namespace slipstream

@@ -43,12 +43,20 @@ class PartitionFetchState {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  LeaderEpoch current_leader_epoch;               // sent with requests, so that an old leader refuses them
-  Offset fetch_offset;                            // runs ahead of the log end while fetched records are being written
-  std::optional<LeaderEpoch> last_fetched_epoch;  // of the last batch fetched; nullopt: it has none
-  std::optional<TimePoint> delayed_until;         // a pause, mostly after an error, in any state
-  int failures = 0;                               // in a row
-  bool failed = false;                            // since an error that rarely goes away by itself, until Recover
+  // Sent with each request, so that a leader of another epoch refuses it.
+  LeaderEpoch current_leader_epoch;
+  // Where the next fetch begins. In kFetching it is the log end offset, except while fetched records are being written:
+  // then it is the offset after them. A failed write sets it back to the log end offset.
+  Offset fetch_offset;
+  // The leader epoch of the last batch before fetch_offset, by which the leader detects divergence. nullopt or -1:
+  // there is none. FetchFrom changes both fields together.
+  std::optional<LeaderEpoch> last_fetched_epoch;
+  // The end of a pause, mostly after an error, in any state. While it is set, fetches leave the partition out.
+  std::optional<TimePoint> delayed_until;
+  // The number of delays since the last Recover. The backoff grows with it.
+  int failures = 0;
+  // True from an error that rarely goes away by itself, until Recover. The partition is still retried.
+  bool failed = false;
 
   FetchState state() const { return state_; }
   void Become(FetchState next);  // REQUIRES: MayBecome(state(), next)

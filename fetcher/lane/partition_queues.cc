@@ -32,18 +32,18 @@ FollowedPartition* PartitionQueues::TakeLocal(FetchState state) {
 }
 
 bool PartitionQueues::BeginQuery(size_t log_ends_max) {
-  TakeToQuery([](FetchState state) { return state == FetchState::kLookingUpEpoch; }, to_query_.size());
+  SelectForQuery([](FetchState state) { return state == FetchState::kLookingUpEpoch; }, to_query_.size());
   if (!querying_.empty() || to_query_.empty()) return !querying_.empty();
   if (to_query_.front()->fetch.state() == FetchState::kRebuilding) {
-    TakeToQuery([](FetchState) { return true; }, 1);
+    SelectForQuery([](FetchState) { return true; }, 1);
   } else {
-    TakeToQuery([](FetchState state) { return state != FetchState::kRebuilding; }, log_ends_max);
+    SelectForQuery([](FetchState state) { return state != FetchState::kRebuilding; }, log_ends_max);
   }
   return true;
 }
 
 template <typename Wanted>
-void PartitionQueues::TakeToQuery(Wanted wanted, size_t at_most) {
+void PartitionQueues::SelectForQuery(Wanted wanted, size_t at_most) {
   std::erase_if(to_query_, [&](FollowedPartition* partition) {
     if (querying_.size() >= at_most || !wanted(partition->fetch.state())) return false;
     querying_.push_back(partition);

@@ -41,7 +41,7 @@ class PartitionQueues {
  private:
   // Moves the first `at_most` partitions whose state is `wanted` from to_query_ to querying_.
   template <typename Wanted>
-  void TakeToQuery(Wanted wanted, size_t at_most);
+  void SelectForQuery(Wanted wanted, size_t at_most);
 
   std::vector<FollowedPartition*> local_, to_query_, querying_;
   std::list<FollowedPartition*> reading_;  // nullptr for those that were dropped

@@ -30,7 +30,7 @@ bool HasEpochGoneBack(const FollowedPartition& partition) {
 }  // namespace
 
 bool TopicCheck::Takes(FollowedPartition& partition, bool leader_has_topic_ids) {
-  if (!config_.ComparesRecords() || partition.trust == TopicTrust::kCompared) return false;
+  if (config_.role() != FetcherRole::kConsumer || partition.trust == TopicTrust::kCompared) return false;
   const bool has_id = !partition.initial.topic_id.IsZero();
   // With the same id, a lower epoch means that the leader is out of date. Truncator reports that.
   if (has_id && (leader_has_topic_ids || HasEpochGoneBack(partition))) {
@@ -49,13 +49,13 @@ bool TopicCheck::Takes(FollowedPartition& partition, bool leader_has_topic_ids) 
 }
 
 void TopicCheck::DoubtAll() {
-  if (!config_.ComparesRecords()) return;
+  if (config_.role() != FetcherRole::kConsumer) return;
   for (const auto& [name, partition] : partitions_.by_name())
     if (partition->trust != TopicTrust::kInDoubt) partitions_.Doubt(*partition);
 }
 
 void TopicCheck::OnResponse() {
-  if (!config_.ComparesRecords() || partitions_.session().built_with_topic_ids()) return;
+  if (config_.role() != FetcherRole::kConsumer || partitions_.session().built_with_topic_ids()) return;
   const Clock::TimePoint now = config_.clock->Now();
   const auto pause = now - std::exchange(heard_at_, now) - config_.replica_fetch_wait_max;
   if (responses_without_doubt_ > 0) {

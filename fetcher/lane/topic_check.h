@@ -14,7 +14,7 @@
 
 namespace slipstream {
 
-// Used on the lane's thread. Does nothing unless FetcherConfig::ComparesRecords.
+// Used on the lane's thread. Does nothing unless the role is FetcherRole::kConsumer.
 class TopicCheck {
  public:
   // All outlive this.

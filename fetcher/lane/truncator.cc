@@ -94,7 +94,8 @@ void Truncator::Apply(FollowedPartition& partition, const Truncation& plan, cons
   const Offset end_before = log.log_end_offset();
   const std::optional<LeaderEpoch> epoch_before = log.latest_epoch();
   const bool diverged = partition.fetch.state() == FetchState::kTruncating;
-  const bool lacks_older_records = config_.IsOfBroker() && MayHaveReplacedOlderRecords(log, plan.offset);
+  const bool lacks_older_records =
+      config_.role() == FetcherRole::kFollower && MayHaveReplacedOlderRecords(log, plan.offset);
   if (!Truncate(partition, plan.offset, persisted)) return;
   if (lacks_older_records) return CopyAgain(partition, log.local_log_start_offset());
 

@@ -33,8 +33,8 @@ class FetcherThread {
   void AddPartitions(std::vector<InitialFetchState> partitions);
   // Calls `removed` on the fetcher thread as soon as the thread no longer uses the logs. After Stop, Join calls it.
   void RemovePartitions(std::vector<TopicPartition> partitions, std::function<void()> removed);
-  // Calls `look` on the fetcher thread, or on the one that calls Join if the thread has ended; with nullptr if the
-  // thread does not have the partition, or is dead.
+  // Calls `look` with the partition's log on the fetcher thread. If that thread has ended, Join makes the call. The log
+  // is nullptr if the thread does not have the partition, or is dead.
   void LookAt(const TopicPartition& partition, LogOwner::Look look);
   void ReportNextResponse();  // by FetchEvents::OnLeaderReached
   void Stop();                // returns at once
@@ -48,7 +48,7 @@ class FetcherThread {
   const ThreadCounters& lane_counters() const { return lane_counters_; }
 
  private:
-  struct Work;  // what lives on the thread
+  struct Work;  // the objects that only the fetcher thread uses
 
   void Main(const LeaderEndpointFactory& make_leader);
 
@@ -60,7 +60,7 @@ class FetcherThread {
   FetchCounters& counters_;
   ThreadCounters lane_counters_;
   asio::io_context io_{1};
-  Work* work_ = nullptr;  // the thread's; set before anything posted runs
+  Work* work_ = nullptr;  // used on the fetcher thread only; set before any posted work runs
   std::atomic<bool> dead_{false};
   std::thread thread_;
 };

@@ -11,6 +11,29 @@ using ::testing::HasSubstr;
 
 TEST(FetcherConfig, TheDefaultsAreValid) { EXPECT_TRUE(FetcherConfig{}.Validate().ok()); }
 
+TEST(FetcherConfig, ReplicaIdAndWatchesSourceDecideTheRole) {
+  const struct {
+    int32_t replica_id;
+    bool watches_source;
+    FetcherRole role;
+  } rows[] = {
+      {-1, false, FetcherRole::kLocalCopy}, {0, false, FetcherRole::kFollower}, {7, false, FetcherRole::kFollower},
+      {-1, true, FetcherRole::kConsumer},   {0, true, FetcherRole::kObserver},  {7, true, FetcherRole::kObserver},
+  };
+  for (const auto& row : rows) {
+    SCOPED_TRACE(::testing::Message() << "replica id " << row.replica_id << ", watches source " << row.watches_source);
+    FetcherConfig config;
+    config.replica_id = BrokerId{row.replica_id};
+    config.watches_source = row.watches_source;
+
+    EXPECT_EQ(config.role(), row.role);
+    EXPECT_EQ(FetchesAsReplica(row.role), row.replica_id >= 0);
+    EXPECT_EQ(WatchesSource(row.role), row.watches_source);
+    EXPECT_EQ(config.IsOfBroker(), row.role == FetcherRole::kFollower);
+    EXPECT_EQ(config.ComparesRecords(), row.role == FetcherRole::kConsumer);
+  }
+}
+
 TEST(FetcherConfig, ErrorsNameFieldAndValue) {
   FetcherConfig config;
   config.num_replica_fetchers = 65;
