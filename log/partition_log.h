@@ -357,11 +357,11 @@ class PartitionLog {
   asio::awaitable<absl::Status> AppendChecked(IoQueue& queue, ByteSpan batches, WriteHint hint);
   asio::awaitable<absl::Status> WriteStaged(IoQueue& queue, ByteSpan run, WriteHint hint, Offset end);
   asio::awaitable<absl::Status> RollFor(IoQueue& queue, const RecordBatchView& batch, WriteHint hint);
-  // Stages all batches and returns the offset behind them. nullopt: the active segment has no room for all, and none is
+  // Stages all batches and returns the offset after them. nullopt: the active segment has no room for all, and none is
   // staged.
   absl::StatusOr<std::optional<Offset>> StageAll(ByteSpan batches);
   absl::Status FinishWrite(const IoQueue& queue, const absl::Status& written, ByteSpan run, Offset end);
-  // Does what few appends need first: takes back epochs, opens the active segment.
+  // Removes the leader epochs of unwritten batches and opens the active segment. Most appends need neither.
   absl::Status PrepareAppend();
   absl::Status UndoFailedAppend(const absl::Status& failed);  // returns why it failed
   absl::Status UndoUnwritten();                               // after a failed append
@@ -371,7 +371,7 @@ class PartitionLog {
   void ReleaseFilesIfIdle();
   void ReleaseFilesIfScarce();  // called after each use of files: there may be more logs than descriptors
   void FailAsBrokenOff(absl::string_view what);  // an exception interrupted `what`
-  absl::Status TakeBackEpochs();
+  absl::Status RemoveUnwrittenEpochs();
   absl::Status StageBatch(const RecordBatchView& batch);
   absl::Status ApplyToProducers(const IoQueue& queue, ByteSpan run);  // what was just written
   absl::Status TakeProducerSnapshot();                                // at the log end, unless there is one

@@ -1,4 +1,15 @@
-// PartitionLog: appending and rolling.
+// PartitionLog: appending record batches and rolling segments.
+//
+// An append has four steps. A leader first writes offsets and its leader epoch into the batches (StampBatches).
+//   1. Validate offsets, leader epochs, CRCs and transactions (CheckRun). A run is a sequence of adjacent batches.
+//   2. Stage each batch: enter it in the leader epoch cache and the active segment's bookkeeping (StageBatch).
+//   3. Write the staged batches together. If the segment is full, roll (RollFor) and stage the remaining batches.
+//   4. Advance the log end offset and the producer state (FinishWrite). Only now can the batches be read.
+//
+// Steps 2 to 4 have two paths. AppendNow is the fast path: a plain call that writes to the page cache, or returns
+// nullopt if it would have to wait. The caller then falls back to the coroutine Append, which can wait and roll.
+//
+// An append does not make records durable; Flush does. Ids such as LOG-63 name rules in log/RULES.md.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -18,8 +29,9 @@
 namespace slipstream {
 namespace {
 
-// Checks that no records would be overwritten. The file has some if the disk did not show it when the log was opened.
-absl::Status CheckThatItIsEmpty(FileIo& io, const std::filesystem::path& path) {
+// Checks that a new segment overwrites no records. The file can exist already if it was missing from the directory
+// listing when the log was opened.
+absl::Status CheckSegmentFileIsEmpty(FileIo& io, const std::filesystem::path& path) {
   const absl::StatusOr<std::unique_ptr<File>> file = io.Open(path, OpenMode::kRead);
   if (absl::IsNotFound(file.status())) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(file.status());
@@ -37,7 +49,7 @@ absl::Status PartitionLog::CheckBatches(ByteSpan batches, size_t* good_bytes) {
 }
 
 absl::Status PartitionLog::CheckAtEnd(ByteSpan batches, Crcs crcs, size_t* good_bytes) {
-  SLIP_RETURN_IF_ERROR(TakeBackEpochs());
+  SLIP_RETURN_IF_ERROR(RemoveUnwrittenEpochs());
   return CheckRun(batches, log_end_offset_, latest_epoch().value_or(LeaderEpoch{0}), producers_, crcs, good_bytes);
 }
 
@@ -45,6 +57,8 @@ absl::Status PartitionLog::CheckBatchesOfLogFrom(Offset start, ByteSpan batches,
   return CheckRun(batches, start, LeaderEpoch{0}, ProducerStateTable(), Crcs::kUnchecked, good_bytes);
 }
 
+// Validates `batches` for a log with the log end offset `next`, the latest leader epoch `epoch` and the producer state
+// `before`. Offsets may have gaps, because the leader may have compacted its log.
 absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch epoch, const ProducerStateTable& before,
                                     Crcs crcs, size_t* good_bytes) const {
   BatchWalker walker(batches);
@@ -57,12 +71,14 @@ absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch e
       return absl::DataLossError(
           absl::StrCat(partition_.ToString(), ": batch with base offset ", batch.base_offset().value, ": ", what...));
     };
+
     if (batch.base_offset() < next) {
       if (!first) return refuse("comes after offset ", next.value - 1);
       return absl::FailedPreconditionError(absl::StrCat(partition_.ToString(), ": batch with base offset ",
                                                         batch.base_offset().value, " is below the log end offset ",
                                                         next.value));
     }
+
     // Batches that Kafka 4's cleaner has converted from older formats have no epoch (LOG-174).
     const LeaderEpoch batch_epoch = batch.partition_leader_epoch();
     if (batch_epoch != LeaderEpoch{} && batch_epoch < epoch)
@@ -73,6 +89,7 @@ absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch e
     epoch = std::max(epoch, batch_epoch);
     first = false;
   }
+
   SLIP_RETURN_IF_ERROR(Annotate(walker.status(), partition_.ToString()));
   SLIP_CHECK_EQ(walker.valid_bytes(), batches.size());
   if (good_bytes != nullptr) *good_bytes = batches.size();
@@ -86,6 +103,8 @@ asio::awaitable<absl::Status> PartitionLog::AppendAsFollower(IoQueue& queue, Byt
 
 asio::awaitable<absl::Status> PartitionLog::Append(IoQueue& queue, ByteSpan batches, WriteHint hint,
                                                    std::optional<Crcs> crcs) {
+  // A thread that serves clients handles other requests while this append waits. `files_turn_` is the lock that keeps
+  // them away from this log's files.
   std::optional<TurnRelease> turn;
   if (queue.serves_clients()) {
     co_await files_turn_.Take();
@@ -94,6 +113,7 @@ asio::awaitable<absl::Status> PartitionLog::Append(IoQueue& queue, ByteSpan batc
 
   SLIP_CO_RETURN_IF_ERROR(Usable());
   if (crcs) SLIP_CO_RETURN_IF_ERROR(CheckAtEnd(batches, *crcs, /*good_bytes=*/nullptr));
+
   absl::Status appended;
   const auto prepare = [this] { return PrepareAppend(); };
   if (!IsReadyForAppend()) appended = co_await DoInFilesTurn(queue, prepare);
@@ -126,23 +146,27 @@ std::optional<absl::Status> PartitionLog::TryAppendNow(IoQueue& queue, ByteSpan 
     SLIP_RETURN_IF_ERROR(PrepareAppend());
   }
   if (!active().WritesNow(queue, batches.size())) return std::nullopt;
+
   const absl::StatusOr<std::optional<Offset>> end = StageAll(batches);
   if (!end.ok()) return UndoFailedAppend(end.status());
-  if (*end) {
-    absl::Status appended = FinishWrite(queue, active().WriteStagedNow(queue, batches), batches, **end);
-    if (!appended.ok()) appended = UndoFailedAppend(appended);
-    ReleaseFilesIfScarce();
-    return appended;
+
+  const bool needs_roll = !end->has_value();
+  if (needs_roll) {
+    epochs_ahead_ = std::exchange(epochs_staged_, false);  // Append removes these leader epochs and stages them again
+    return std::nullopt;
   }
-  epochs_ahead_ = std::exchange(epochs_staged_, false);
-  return std::nullopt;
+
+  absl::Status appended = FinishWrite(queue, active().WriteStagedNow(queue, batches), batches, **end);
+  if (!appended.ok()) appended = UndoFailedAppend(appended);
+  ReleaseFilesIfScarce();
+  return appended;
 }
 
 bool PartitionLog::IsReadyForAppend() { return healthy() && !epochs_ahead_ && active().ready_for_append(); }
 
 absl::Status PartitionLog::PrepareAppend() {
   SLIP_RETURN_IF_ERROR(Usable());
-  absl::Status prepared = TakeBackEpochs();
+  absl::Status prepared = RemoveUnwrittenEpochs();
   if (prepared.ok()) prepared = active().LoadForAppend(log_end_offset_);
   if (!prepared.ok()) write_error_ = prepared;
   if (IsDiskFailure(prepared)) health_->TakeOffline(Annotate(prepared, partition_.ToString()));
@@ -152,31 +176,34 @@ absl::Status PartitionLog::PrepareAppend() {
 absl::Status PartitionLog::UndoFailedAppend(const absl::Status& failed) {
   write_error_ = failed;
   if (IsDiskFailure(failed)) health_->TakeOffline(Annotate(failed, partition_.ToString()));
+
   const absl::Status undone = UndoUnwritten();
   if (undone.ok()) return failed;
   return Restate(failed, failed.code(), absl::StrCat(failed.message(), "; then: ", undone.message()));
 }
 
+// Removes the segment and the leader epochs that a failed append has left above the log end. Written batches stay.
 absl::Status PartitionLog::UndoUnwritten() {
   // If the log was rolled past a gap, the new segment is empty and begins above the log end.
   if (active().base_offset() > log_end_offset_) {
     absl::Status undone = RemoveLastSegment();
-    if (undone.ok()) undone = RewindProducers();  // their end was moved past the gap
+    if (undone.ok()) undone = RewindProducers();  // the roll has advanced the producer state past the gap
     SLIP_RETURN_IF_ERROR(FailUnlessOk(undone, "cannot undo a roll"));
   }
   epochs_ahead_ = std::exchange(epochs_staged_, false);
-  return TakeBackEpochs();
+  return RemoveUnwrittenEpochs();
 }
 
-// Removes epochs of batches that were not written: when these are sent again, the epoch may begin at another offset. On
-// a full disk this may have to wait until the next append. After a crash before that, the next start removes them.
-absl::Status PartitionLog::TakeBackEpochs() {
+// Removes the leader epochs of unwritten batches, because an epoch may start at another offset when they are sent
+// again. If the disk is full, the next append retries this. After a crash, recovery removes them.
+absl::Status PartitionLog::RemoveUnwrittenEpochs() {
   if (!epochs_ahead_) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(epochs_->TruncateFromEnd(log_end_offset_));
   epochs_ahead_ = false;
   return absl::OkStatus();
 }
 
+// Assigns offsets and the leader epoch to a producer's batches, in place. The CRC covers neither field.
 absl::Status PartitionLog::StampBatches(std::span<std::byte> batches, LeaderEpoch epoch) const {
   Offset next = log_end_offset_;
   BatchWalker walker(batches);
@@ -215,8 +242,8 @@ std::optional<absl::StatusOr<Offset>> PartitionLog::AppendAsLeaderNow(IoQueue& q
 }
 
 absl::Status PartitionLog::StageBatch(const RecordBatchView& batch) {
-  // The epoch is in memory before the record is written, and durable before the recovery point passes the record: a
-  // start reads everything above it again (LOG-63).
+  // A new leader epoch only has to be in memory here. Flush saves it before the recovery point passes this batch, and
+  // recovery rebuilds the epochs above the recovery point from the batches (LOG-63).
   const LeaderEpoch epoch = batch.partition_leader_epoch();
   if (epoch != LeaderEpoch{} && !epochs_->Covers(epoch, batch.base_offset())) {
     const std::optional<LeaderEpoch> before = latest_epoch();
@@ -224,12 +251,15 @@ absl::Status PartitionLog::StageBatch(const RecordBatchView& batch) {
     epochs_staged_ = epochs_staged_ || latest_epoch() != before;
     SLIP_RETURN_IF_ERROR(noted);
   }
+
   producers_staged_ = producers_staged_ || batch.producer_id() >= 0;
   return active().Stage(batch);
 }
 
+// Appends validated batches, one run for each segment. If [0..9][10..19] fit and [20..24] does not, it writes the first
+// two together, rolls, and writes the third.
 asio::awaitable<absl::Status> PartitionLog::AppendChecked(IoQueue& queue, ByteSpan batches, WriteHint hint) {
-  size_t run_begin = 0;  // where the staged batches begin that are not written yet
+  size_t run_begin = 0;  // the position of the first unwritten batch in `batches`
   Offset end = log_end_offset_;
   BatchWalker walker(batches);
   while (walker.Next()) {
@@ -238,15 +268,18 @@ asio::awaitable<absl::Status> PartitionLog::AppendChecked(IoQueue& queue, ByteSp
       const absl::Status written =
           co_await WriteStaged(queue, batches.subspan(run_begin, walker.position().value - run_begin), hint, end);
       if (!written.ok()) co_return written;
+
       run_begin = walker.position().value;
       const absl::Status rolled = co_await RollFor(queue, batch, hint);
       if (!rolled.ok()) co_return rolled;
     }
 
+    // Staging may write to an index file. With several log dirs another thread must do that, so that one hung disk
+    // cannot stall the partitions on the other disks.
     absl::Status staged;
     const auto stage = [&] { return StageBatch(batch); };
-    const bool may_write_itself = queue.write_now_bytes_max() > 0;  // false with several log dirs: one may be frozen
-    if (!may_write_itself && active().StageMayWrite()) {
+    const bool may_block = queue.write_now_bytes_max() > 0;
+    if (!may_block && active().StageMayWrite()) {
       staged = co_await DoInFilesTurn(queue, stage);
     } else {
       staged = stage();
@@ -257,6 +290,7 @@ asio::awaitable<absl::Status> PartitionLog::AppendChecked(IoQueue& queue, ByteSp
     }
     end = batch.next_offset();
   }
+
   const absl::Status written = co_await WriteStaged(queue, batches.subspan(run_begin), hint, end);
   co_return written;
 }
@@ -282,20 +316,24 @@ absl::StatusOr<std::optional<Offset>> PartitionLog::StageAll(ByteSpan batches) {
   return std::optional(end);
 }
 
+// Makes `run` part of the log if its write has succeeded. `end` is the offset after its last batch.
 absl::Status PartitionLog::FinishWrite(const IoQueue& queue, const absl::Status& written, ByteSpan run, Offset end) {
   if (!written.ok()) return written;
   if (!write_error_.ok()) write_error_ = absl::OkStatus();
+
   log_end_offset_ = end;
   epochs_staged_ = false;
   begun_ = true;
   unflushed_bytes_ += run.size();
   producers_.AdvanceEndTo(end);
-  // Without producers there is nothing more to do. A flush may have failed the log meanwhile.
+
+  // Batches without a producer id need nothing more. `failure_` is OK unless a flush has failed during the write.
   if (!std::exchange(producers_staged_, false)) return failure_;
-  // The records are written and cannot be taken back, so an error from here on fails the log (LOG-62).
+  // It is too late to undo the write, so an error here marks the whole log as failed (LOG-62).
   return FailUnlessOk(ApplyToProducers(queue, run), "cannot index an aborted transaction");
 }
 
+// Updates the producer state, and adds each aborted transaction to the transaction index.
 absl::Status PartitionLog::ApplyToProducers(const IoQueue& queue, ByteSpan run) {
   BatchWalker walker(run);
   while (walker.Next()) {
@@ -303,20 +341,21 @@ absl::Status PartitionLog::ApplyToProducers(const IoQueue& queue, ByteSpan run) 
     if (!completed || !completed->aborted) continue;
     const AbortedTransactionEntry aborted = IndexEntryOf(*completed, producers_);
     if (queue.serves_clients()) {
-      active().NoteAborted(aborted);  // after a crash before the next flush, recovery finds the marker
+      active().NoteAborted(aborted);  // in memory until the next flush; after a crash recovery finds the marker
     } else {
       SLIP_RETURN_IF_ERROR(active().AppendAborted(aborted));
     }
-    names_unsynced_ = true;  // the file may be new
+    names_unsynced_ = true;  // the index file may be new, so the next flush must sync the directory
   }
   return absl::OkStatus();
 }
 
 absl::Status PartitionLog::TakeProducerSnapshot() {
-  producers_.AdvanceEndTo(active().base_offset());  // past a gap
+  producers_.AdvanceEndTo(active().base_offset());  // the new segment may start after a gap in the offsets
   const Offset end = producers_.end_offset();
   // No snapshot for an empty log, or if nothing is new since the last one (LOG-117).
   if (end <= (snapshots_.empty() ? local_log_start_offset() : snapshots_.back())) return absl::OkStatus();
+
   SLIP_ASSIGN_OR_RETURN(std::shared_ptr<File> file, WriteProducerSnapshot(io_, directory_, producers_));
   snapshots_.push_back(end);
   unsynced_snapshots_.push_back(std::move(file));
@@ -324,11 +363,12 @@ absl::Status PartitionLog::TakeProducerSnapshot() {
   return absl::OkStatus();
 }
 
+// Rolls the log: seals the active segment, which makes it read-only, and starts a new segment for `batch`.
 asio::awaitable<absl::Status> PartitionLog::RollFor(IoQueue& queue, const RecordBatchView& batch, WriteHint hint) {
   Offset base_offset;
   const auto seal = [&]() -> absl::Status {
     // The new segment begins where the last batch ends, even if the next batch comes after a gap: recovery could not
-    // tell a gap between segments from lost batches. It begins behind the gap only if that is too large for a relative
+    // tell a gap between segments from lost batches. It begins after the gap only if that is too large for a relative
     // offset (LOG-170).
     SLIP_ASSIGN_OR_RETURN(const Offset batches_end, active().BatchesEnd());
     base_offset = batch.last_offset() - batches_end <= kRelativeOffsetMax ? batches_end : batch.base_offset();
@@ -338,9 +378,9 @@ asio::awaitable<absl::Status> PartitionLog::RollFor(IoQueue& queue, const Record
   const absl::Status sealed = co_await DoInFilesTurn(queue, seal);
   if (!sealed.ok()) co_return sealed;
 
-  // While catching up the records are already on their way to the disk, and this wait is short. At the tail it may be
-  // long, and producers wait for this append: the owner flushes later (FlushDue), and the recovery point stays until
-  // then. A thread that serves clients never flushes here: the flush would wait for the turn that this append holds.
+  // Flush only while catching up (kBulk): the records are already on their way to the disk, so the fsync is cheap. Once
+  // caught up, producers would wait for it, so the log's owner flushes later (FlushDue) and the recovery point stays
+  // until then. On a thread that serves clients a flush would deadlock, because this append holds `files_turn_`.
   if (hint == WriteHint::kBulk && !queue.serves_clients()) {
     const absl::Status flushed = co_await Flush(queue);
     if (!flushed.ok()) co_return flushed;
@@ -352,10 +392,11 @@ asio::awaitable<absl::Status> PartitionLog::RollFor(IoQueue& queue, const Record
 
 absl::Status PartitionLog::StartSegment(Offset base_offset) {
   const auto create = [&]() -> absl::StatusOr<std::unique_ptr<Segment>> {
-    SLIP_RETURN_IF_ERROR(CheckThatItIsEmpty(io_, directory_ / SegmentFileName(base_offset, kLogSuffix)));
+    SLIP_RETURN_IF_ERROR(CheckSegmentFileIsEmpty(io_, directory_ / SegmentFileName(base_offset, kLogSuffix)));
     return Segment::Create(io_, directory_, base_offset, config_);
   };
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Segment> segment, CallDisk(create));
+
   names_unsynced_ = true;
   segments_.push_back(std::move(segment));
   KeepOpen(*segments_[segments_.size() - 2]);

@@ -1,5 +1,15 @@
-// What the leader of a partition knows about its replicas: the log end offset of each, and which are in sync. Computes
-// the high watermark and changes of the ISR. Pure: times are passed in.
+// The leader's view of one partition's replicas: how far each follower has fetched, and which are in sync (the ISR).
+// Computes the high watermark and proposes ISR changes. Does no I/O and reads no clock. Used on the log's thread.
+//
+// Only the controller changes the ISR. The leader proposes one change at a time, with AlterPartition:
+//
+//   no proposal --- Expand, ExpandToAll, Shrink ---> proposal pending --- OnDecided, Lead ---> no proposal
+//
+// While a proposal is pending, the controller may have either ISR, and may elect any member of it. So the high
+// watermark waits for the members of both: the maximal ISR of KIP-497.
+//
+//   ISR 1,2    proposed 1,2,3   waits for broker 3 at once
+//   ISR 1,2,3  proposed 1,2     waits for broker 3 until the controller has agreed
 #pragma once
 
 #include <algorithm>
@@ -21,14 +31,14 @@ struct ReplicaSet {
   int32_t partition_epoch = 0;
 };
 
-// A change of the ISR for the controller to decide. Until it responds, the high watermark waits for the members of
-// both, the current and the proposed ISR.
+// An ISR that the leader proposes to the controller.
 struct IsrChange {
   std::vector<BrokerId> isr;
-  int32_t partition_epoch = 0;  // that it is based on
+  int32_t partition_epoch = 0;  // the controller refuses the change unless this is still its partition epoch
   bool operator==(const IsrChange&) const = default;
 };
 
+// In all methods `log_end` is the leader's log end offset, and `min_isr` is min.insync.replicas.
 class InSyncReplicas {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
@@ -37,80 +47,117 @@ class InSyncReplicas {
   explicit InSyncReplicas(BrokerId self, std::chrono::milliseconds lag_max = std::chrono::seconds(30))
       : self_(self), lag_max_(lag_max), set_{{self}, {self}, 0} {}
 
-  // Makes this broker the leader. A new leader epoch forgets the followers' offsets; without one only the sets change.
+  // Applies the controller's state and drops a pending proposal. Forgets the offsets of followers that have left the
+  // ISR, and of all followers in a new leader epoch.
   void Lead(ReplicaSet set, Offset log_end, bool new_epoch, TimePoint now);
 
-  // Notes a fetch from `offset` on: the follower has all records below. Returns false if it is not a replica.
+  // Tracking the followers.
+
+  // Records a fetch at `offset`: the follower has all records below it. Returns false if `replica` is not a follower.
   bool OnFetch(BrokerId replica, Offset offset, Offset log_end, TimePoint now);
-
-  // Call it when an idle partition gets records, because the follower's fetches were not noted while it was idle.
-  // `offset`, `when`: of its last fetch. Does nothing unless OnFetch last noted the same offset.
+  // Records that the follower was still caught up at `when`. Call it when an idle partition gets records, because fetch
+  // sessions skip OnFetch for idle partitions. Has an effect only if the last OnFetch had the same `offset`.
   void OnIdleFetches(BrokerId replica, Offset offset, TimePoint when);
-  // Notes where the follower's log starts. Returns true if that is new.
+  // Records the follower's log start offset. Returns true if it has changed.
   bool OnLogStart(BrokerId replica, Offset log_start);
-  // Notes how far the follower has compacted its log. Ignores a lower offset than before.
+  // Records how far the follower has compacted its log. Ignores a lower offset than before.
   void OnCompacted(BrokerId replica, Offset compacted);
-  // Forgets which records the follower has: it may have started again without its last ones.
+  // Forgets the follower's offsets: it may have lost its newest records in the restart.
   void OnRestarted(BrokerId replica);
-  // Returns the low watermark: the smallest log start offset of this broker, which is `log_start`, and of the followers
-  // that are alive; -1 while one of these is unknown.
-  Offset LowWatermark(Offset log_start, const std::function<bool(BrokerId)>& is_alive) const;
 
-  // Returns the new high watermark: the lowest log end offset of the replicas that are in the ISR or about to join it,
-  // which only live ones can. Stays at `current` if that is higher, or if the ISR is smaller than `min_isr`
-  // (min.insync.replicas).
+  // Watermarks.
+
+  // Returns the new high watermark: the lowest log end offset in the maximal ISR and among live followers that are
+  // about to join it. Returns `current` if that is higher, or if MayCommit is false.
   Offset HighWatermark(Offset current, Offset log_end, int32_t min_isr, TimePoint now,
                        const std::function<bool(BrokerId)>& is_alive) const;
+  // Returns the low watermark, which DeleteRecords waits for: the lowest log start offset of the leader (`log_start`)
+  // and the live followers. -1: one of them is unknown.
+  Offset LowWatermark(Offset log_start, const std::function<bool(BrokerId)>& is_alive) const;
 
-  // For a partition that no other broker may lead. While true, Shrink proposes an ISR of this broker alone, and Expand
-  // adds no member. Once the controller has agreed, the high watermark is the log end, whatever min.insync.replicas
-  // says.
-  void StayAlone(bool alone) { alone_ = alone; }
+  // Changing the ISR. The caller must send each proposal to the controller. nullopt: there is nothing to change, or
+  // another proposal is pending.
 
-  // Returns the larger ISR to propose if this follower has caught up; else nullopt.
+  // Proposes to add this follower, if it has reached both the high watermark and the start of the leader epoch.
   std::optional<IsrChange> Expand(BrokerId replica, Offset high_watermark, Offset log_end);
-  // Returns the ISR with all live followers that have caught up, by their last fetches; nullopt: it would not grow.
+  // Proposes to add all live followers that Expand would add.
   std::optional<IsrChange> ExpandToAll(Offset high_watermark, Offset log_end,
                                        const std::function<bool(BrokerId)>& is_alive);
-  // Returns the smaller ISR to propose if followers have been behind for too long; else nullopt.
+  // Proposes to remove the followers that have lagged for longer than replica.lag.time.max.ms.
   std::optional<IsrChange> Shrink(Offset log_end, TimePoint now);
-  // Ends the proposal with the controller's decision. nullopt: the controller refused it, so the ISR stays as it was.
+  // Ends the proposal with the controller's response. The ISR stays as it is if `set` has an older partition epoch, or
+  // is nullopt, which means that the controller refused.
   void OnDecided(const std::optional<ReplicaSet>& set);
+  // Keeps all followers out of the ISR, so that no other broker can be elected: Shrink removes them, and Expand adds
+  // none. Once the controller has agreed, the high watermark is the log end offset, regardless of min.insync.replicas.
+  void StayAlone(bool alone) { alone_ = alone; }
 
-  bool HasEnough(int32_t min_isr) const { return set_.isr.size() >= Needed(min_isr); }  // for acks=all
-  // Returns where the shortest log of an ISR member ends, as their fetches say; -1: one of them has not fetched yet in
-  // this leader epoch. This broker's own log does not count.
+  // The followers' offsets. A log end offset of -1 is unknown, for example before the first fetch in a leader epoch.
+
+  // Returns the lowest log end offset of the followers in the ISR; INT64_MAX: there are none.
   Offset LowestLogEnd() const;
-  // Returns the offset below which every follower that is alive, in the ISR or not, has all records.
+  // Returns the lowest log end offset of all live followers; INT64_MAX: there are none.
   Offset LowestFetched(const std::function<bool(BrokerId)>& is_alive) const;
-  // Returns the follower that has compacted least, alive or not, and its offset; nullopt: there is no follower. One
-  // that does not report it counts with its log end, which is -1 before its first fetch in this leader epoch.
+  // Returns the follower that has compacted least, dead or alive, and how far; nullopt: there are no followers. Uses
+  // the log end offset for a follower that does not report its compaction.
   std::optional<std::pair<BrokerId, Offset>> LeastCompacted() const;
-  // Returns where the log of each follower ends; -1: it has not fetched in this leader epoch.
   std::map<BrokerId, Offset> LogEnds() const;
-  std::optional<Offset> LogEndOf(BrokerId broker) const;  // likewise; nullopt: it is no follower
+  std::optional<Offset> LogEndOf(BrokerId broker) const;  // nullopt: it is not a follower
+
+  // Membership.
+
   bool IsFollower(BrokerId broker) const { return followers_.contains(broker); }
   bool IsInSync(BrokerId broker) const { return std::ranges::find(set_.isr, broker) != set_.isr.end(); }
-  bool CountsAsInSync(BrokerId broker) const;  // also true while it is proposed
-  // True if no replica outside the ISR is eligible to lead (KIP-966).
+  // Returns true if the broker is in the maximal ISR.
+  bool CountsAsInSync(BrokerId broker) const;
+  // Returns true if the ISR is large enough for acks=all.
+  bool HasEnough(int32_t min_isr) const { return set_.isr.size() >= Needed(min_isr); }
+  // Returns true if the high watermark may rise. Below min.insync.replicas it must stay, so that the eligible leader
+  // replicas outside the ISR keep having all committed records (KIP-966).
   bool MayCommit(int32_t min_isr) const { return alone_ || HasEnough(min_isr); }
+
   const ReplicaSet& set() const { return set_; }
   BrokerId self() const { return self_; }
-  Offset epoch_start() const { return epoch_start_; }  // the log end when the leader epoch began
-  bool is_changing() const { return proposed_.has_value(); }
+  Offset epoch_start() const { return epoch_start_; }
+  bool is_changing() const { return proposed_.has_value(); }  // a proposal is pending
 
  private:
+  // One follower's progress. Lead resets it in a new leader epoch, or if the follower has left the ISR; the invariants
+  // hold from one reset to the next.
+  //
+  // If the controller refuses to add a follower, the leader pauses it: it ignores its fetches for one second.
   struct Follower {
-    Offset log_end;  // -1: not known since this leader epoch began
+    // The offset of its last fetch: it has all records below. May fall, for example when fetches arrive out of order.
+    // -1: unknown, until its first fetch after a reset, a restart or a pause. In the maximal ISR, such a follower keeps
+    // the high watermark where it is.
+    Offset log_end;
+
+    // The leader's log end offset at the last fetch, or at the reset. If the next fetch reaches it, the follower counts
+    // as caught up at `fetched_at`. This keeps it in sync under steady writes, when it is always one fetch behind.
+    // Invariant: never falls.
     Offset leader_end_at_fetch;
-    TimePoint fetched_at, caught_up_at;
+
+    // The time of its last fetch; zero before the first. For a paused follower: the end of the pause.
+    TimePoint fetched_at;
+
+    // The last time at which the leader had only records that the follower has by now. replica.lag.time.max.ms counts
+    // from here. Starts at the time of the reset for an ISR member, and at zero for other followers.
+    // Invariant: never falls.
+    TimePoint caught_up_at;
+
+    // The log start offset in its last fetch; -1: unknown.
     Offset log_start;
+
+    // It has compacted its log below this offset; -1: not reported.
+    // Invariant: falls only when the follower restarts, or fetches at a lower offset.
     Offset compacted = {};
-    // It has fetched since the controller's last decision. Some controllers do not say that a broker is dead.
+
+    // True if it has fetched since the last Lead or OnDecided. Outside the maximal ISR, only such a follower can delay
+    // the high watermark. `is_alive` is not enough, because some controllers never report dead brokers.
     bool has_fetched = false;
   };
 
-  // The effective min.insync.replicas: never more than there are replicas.
+  // Returns the effective min.insync.replicas: never more than there are replicas.
   size_t Needed(int32_t min_isr) const {
     return std::min(static_cast<size_t>(std::max(min_isr, 1)), set_.replicas.size());
   }
@@ -120,11 +167,21 @@ class InSyncReplicas {
   bool MayJoin(BrokerId replica, const Follower& follower, Offset high_watermark, Offset log_end) const;
 
   BrokerId self_;
-  std::chrono::milliseconds lag_max_;
-  ReplicaSet set_;                     // as the controller has it
-  std::optional<IsrChange> proposed_;  // and not decided yet
+  std::chrono::milliseconds lag_max_;  // replica.lag.time.max.ms
+  bool alone_ = false;                 // see StayAlone
+
+  // The last state from the controller. Invariant: only Lead and OnDecided change it, never a proposal.
+  ReplicaSet set_;
+
+  // The pending proposal. Invariant: it has the partition epoch of `set_`. It either adds followers to the ISR or
+  // removes followers from it, and never removes the leader.
+  std::optional<IsrChange> proposed_;
+
+  // The leader's log end offset when its leader epoch began; -1 before the first. A follower must reach it to join the
+  // ISR, because the previous leader may have committed records above this leader's high watermark.
   Offset epoch_start_;
-  bool alone_ = false;
+
+  // Invariant: has one entry for each broker in `set_.replicas` except `self_`.
   std::map<BrokerId, Follower> followers_;
 };
 
