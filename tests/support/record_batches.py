@@ -1,4 +1,4 @@
-"""Encodes and decodes record batches. sabotage/reader.py also decodes compressed batches and transactions."""
+"""Encodes and decodes record batches. tests/system/sabotage/reader.py also decodes compressed batches and transactions."""
 
 import gzip
 import io

@@ -1,4 +1,4 @@
-"""The table of mirror/test_selections.py for a link and `promote`, which need real Kafka: scripts/test --long notes."""
+"""The table of tests/tools/mirror/test_selections.py for a link and `promote`, which need real Kafka: scripts/test --long notes."""
 
 import re
 

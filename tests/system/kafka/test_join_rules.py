@@ -90,11 +90,11 @@ class JoinRulesTest(JoinTestCase):
         return kafka_script("configs", "--bootstrap-server", self.cluster.bootstrap, "--describe", "--all", *arguments)
 
     def test_the_list_of_rules_is_that_of_kafka(self):
-        """kraft/kafka_rules_test.cc fails for a line of this file that is neither enforced, nor harmless, nor named."""
+        """tests/tools/kraft/kafka_rules_test.cc fails for a line of this file that is neither enforced, nor harmless, nor named."""
         listed = (HERE.parents[1] / "tools" / "kraft" / "kafka_rules.txt").read_text().splitlines()
         command = ["java", *SHORT_LIVED_JVM, "-cp", kafka_script("classpath").strip(), HERE / "KafkaRules.java"]
         in_jars = subprocess.run(command, cwd=self.work, capture_output=True, text=True, check=True, timeout=300).stdout.splitlines()
-        self.assertEqual(listed, in_jars, "write the output of KafkaRules.java to kraft/kafka_rules.txt")
+        self.assertEqual(listed, in_jars, "write the output of KafkaRules.java to tests/tools/kraft/kafka_rules.txt")
 
         def shown(*entity):
             return dict(re.findall(r"^  (\S+?)=(\S*) sensitive=", self.configs(*entity), re.M))

@@ -1,4 +1,4 @@
-"""Which topics of a target a link writes to. mirror/test_target_topics.py has the same table for `mirror` and `restore`."""
+"""Which topics of a target a link writes to. tests/tools/mirror/test_target_topics.py has the same table for `mirror` and `restore`."""
 
 import re
 

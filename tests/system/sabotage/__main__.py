@@ -14,7 +14,8 @@ from tests.support.clean_end import end_cleanly_on_signals
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="python3 -m tests.system.sabotage", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="python3 -m tests.system.sabotage", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("set", choices=SETS)
     parser.add_argument("--count", type=int, help="the size of the sample; default: all cells")
     parser.add_argument("--list", action="store_true", help="only print the names of the cells")

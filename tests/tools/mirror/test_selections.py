@@ -1,4 +1,4 @@
-"""Each spelling of a selection means the same in every command. kafka/long_link_selections.py has a link and `promote`."""
+"""Each spelling of a selection means the same in every command. tests/system/kafka/long_link_selections.py has a link and `promote`."""
 
 from tests.support.api_keys import LIST_GROUPS, METADATA
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE

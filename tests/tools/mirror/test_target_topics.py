@@ -1,4 +1,4 @@
-"""Which topics of a target `mirror` and `restore` write to. kafka/test_link_targets.py has the same table for a link."""
+"""Which topics of a target `mirror` and `restore` write to. tests/system/kafka/test_link_targets.py has the same table for a link."""
 
 from unittest import mock
 
