@@ -19,6 +19,7 @@
 #include "broker/transactions.h"
 #include "fetcher/log_responses.h"
 #include "log/base/append_turn.h"
+#include "log/base/check.h"
 #include "log/base/offset.h"
 #include "log/partition_log.h"
 #include "session/wire/kafka_error.h"
@@ -120,6 +121,8 @@ struct HostedPartition {
     const Offset before = log.high_watermark();
     const Offset all_have = replicas.HighWatermark(before, log.log_end_offset(), min_isr, clock.Now(), is_alive);
     log.UpdateHighWatermark(awaited_flushes > 0 ? std::clamp(log.recovery_point(), before, all_have) : all_have);
+    // A leader never takes back a commit, although the log lets a follower's high watermark fall.
+    if (before <= log.log_end_offset()) SLIP_CHECK_GE(log.high_watermark(), before);
     if (log.high_watermark() <= before) return false;
     high_watermark_waits.OnHighWatermark(log.high_watermark());
     if (on_high_watermark) on_high_watermark();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "log/base/check.h"
 #include "log/base/status.h"
 #include "log/dir/checkpoint_text.h"
 #include "log/io/disk_call.h"
@@ -13,6 +14,14 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kEpochFields = 2;  // epoch, start offset
+
+// Returns true if each entry has a higher leader epoch and a higher start offset than the entry before it.
+bool EpochEntriesRise(const std::vector<EpochStart>& entries) {
+  const auto is_out_of_order = [](const EpochStart& entry, const EpochStart& next) {
+    return next.epoch <= entry.epoch || next.start_offset <= entry.start_offset;
+  };
+  return std::ranges::adjacent_find(entries, is_out_of_order) == entries.end();
+}
 
 // Entries rise in both columns, so both searches may be binary.
 auto FirstAbove(const std::vector<EpochStart>& entries, LeaderEpoch epoch) {
@@ -51,6 +60,7 @@ absl::StatusOr<LeaderEpochCache> LeaderEpochCache::Load(FileIo& io, const std::f
     return absl::OkStatus();
   };
   SLIP_RETURN_IF_ERROR(ReadCheckpointText(io, cache.path_, kEpochFields, add));
+  SLIP_CHECK(EpochEntriesRise(cache.entries_));
   return cache;
 }
 
@@ -106,6 +116,7 @@ std::vector<EpochStart> LeaderEpochCache::EntriesFrom(Offset offset) const {
   if (kept == entries_.begin()) return entries_;
   std::vector<EpochStart> entries(kept - 1, entries_.cend());  // the first one is the epoch that `offset` belongs to
   entries.front().start_offset = offset;
+  if (EpochEntriesRise(entries_)) SLIP_CHECK(EpochEntriesRise(entries));
   return entries;
 }
 

@@ -96,6 +96,17 @@ Offset PartitionLog::local_log_start_offset() const {
   return std::max(log_start_offset_, segments_.front()->base_offset());
 }
 
+bool PartitionLog::OffsetsAreInOrder() const {
+  return log_start_offset_ <= high_watermark_ && std::max(high_watermark_, recovery_point_) <= log_end_offset_;
+}
+
+void PartitionLog::CheckOffsets(bool were_in_order) const {
+  if (!were_in_order) return;
+  SLIP_CHECK_LE(log_start_offset_, high_watermark_);
+  SLIP_CHECK_LE(high_watermark_, log_end_offset_);
+  SLIP_CHECK_LE(recovery_point_, log_end_offset_);
+}
+
 bool PartitionLog::log_start_needs_checkpoint() const {
   return start_unsynced_ || log_start_offset_ != segments_.front()->base_offset();
 }

@@ -421,6 +421,10 @@ class PartitionLog {
   absl::Status LoadTombstones();
   asio::awaitable<absl::Status> SaveTombstones(IoQueue& queue, TombstoneState state);
   void LowerLogEnd(Offset offset);
+  // Returns true if log start <= high watermark <= log end, and recovery point <= log end.
+  bool OffsetsAreInOrder() const;
+  // Aborts if a change has broken that order. The offsets first come from files, so it is not assumed to have held.
+  void CheckOffsets(bool were_in_order = true) const;
   void KeepOpen(Segment& segment);
   // Returns the batches from `first` on, which is in the segment with this number.
   absl::StatusOr<LogSlice> SliceFrom(size_t number, const BatchPlace& first, Offset bound, uint64_t bytes_max);

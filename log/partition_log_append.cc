@@ -235,7 +235,10 @@ std::optional<absl::StatusOr<Offset>> PartitionLog::AppendAsLeaderNow(IoQueue& q
   const Offset first = log_end_offset_;
   SLIP_RETURN_IF_ERROR(StampBatches(batches, epoch));
   SLIP_RETURN_IF_ERROR(CheckAtEnd(batches, Crcs::kChecked, /*good_bytes=*/nullptr));
+
+  const bool were_in_order = OffsetsAreInOrder();
   const std::optional<absl::Status> appended = AppendNow(queue, batches);
+  CheckOffsets(were_in_order);
   if (!appended) return std::nullopt;
   if (!appended->ok()) return *appended;
   return first;

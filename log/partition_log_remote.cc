@@ -60,6 +60,7 @@ absl::Status PartitionLog::RebuildFrom(const RemoteLogState& state, absl::Functi
     // Even if the next calls fail, later checkpoints must repeat these offsets.
     log_start_offset_ = state.log_start_offset;
     high_watermark_ = log_end_offset_ = recovery_point_ = state.next_offset;
+    CheckOffsets();
     SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Segment> fresh, Segment::Create(io_, directory_, state.next_offset, config_));
     SLIP_RETURN_IF_ERROR(names->Sync());
     open_segment_ = nullptr;

@@ -12,10 +12,13 @@
 namespace slipstream {
 
 void PartitionLog::LowerLogEnd(Offset offset) {
+  const bool were_in_order = OffsetsAreInOrder();
   log_end_offset_ = std::min(log_end_offset_, offset);
   high_watermark_ = std::min(high_watermark_, log_end_offset_);
   recovery_point_ = std::min(recovery_point_, log_end_offset_);
   log_start_offset_ = std::min(log_start_offset_, log_end_offset_);
+  CheckOffsets(were_in_order);
+
   stored_log_start_ = stored_log_start_offset();
   if (first_dirty_offset_) first_dirty_offset_ = std::min(*first_dirty_offset_, log_end_offset_);
   dirty_times_.clear();
@@ -129,6 +132,7 @@ absl::Status PartitionLog::TruncateFullyAndStartAt(Offset offset) {
   stored_log_start_ = log_start_offset_ = high_watermark_ = log_end_offset_ = offset;
   begun_ = false;
   LowerLogEnd(offset);  // lowers the other offsets too
+  CheckOffsets();
   return absl::OkStatus();
 }
 
@@ -139,7 +143,10 @@ absl::Status PartitionLog::MaybeIncrementLogStartOffset(Offset offset) {
   if (offset > high_watermark_)
     return absl::OutOfRangeError(absl::StrCat(partition_.ToString(), ": log start offset ", offset.value,
                                               " would be above the high watermark ", high_watermark_.value));
+
+  const bool were_in_order = OffsetsAreInOrder();
   log_start_offset_ = offset;
+  CheckOffsets(were_in_order);
   return RemoveBelowLogStart();
 }
 
@@ -161,9 +168,12 @@ absl::Status PartitionLog::RemoveBelowLogStart() {
 }
 
 bool PartitionLog::UpdateHighWatermark(Offset offset) {
-  const Offset clamped = std::clamp(offset, local_log_start_offset(), log_end_offset_);
+  const Offset local_start = local_log_start_offset();
+  const bool were_in_order = OffsetsAreInOrder() && local_start <= log_end_offset_;
+  const Offset clamped = std::clamp(offset, local_start, log_end_offset_);
   const bool moved = clamped != high_watermark_;
   high_watermark_ = clamped;
+  CheckOffsets(were_in_order);
   producers_.OnHighWatermark(clamped);
   return moved;
 }

@@ -6,6 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "log/base/check.h"
+
 namespace slipstream {
 namespace {
 
@@ -158,6 +160,7 @@ std::optional<IsrChange> InSyncReplicas::Expand(BrokerId replica, Offset high_wa
   if (!MayJoin(replica, follower->second, high_watermark, log_end)) return std::nullopt;
   proposed_ = IsrChange{set_.isr, set_.partition_epoch};
   proposed_->isr.push_back(replica);
+  CheckProposal();
   return proposed_;
 }
 
@@ -169,6 +172,7 @@ std::optional<IsrChange> InSyncReplicas::ExpandToAll(Offset high_watermark, Offs
     if (is_alive(replica) && MayJoin(replica, follower, high_watermark, log_end)) larger.isr.push_back(replica);
   if (larger.isr.size() == set_.isr.size()) return std::nullopt;
   proposed_ = std::move(larger);
+  CheckProposal();
   return proposed_;
 }
 
@@ -182,7 +186,23 @@ std::optional<IsrChange> InSyncReplicas::Shrink(Offset log_end, TimePoint now) {
   }
   if (smaller.isr.size() == set_.isr.size()) return std::nullopt;
   proposed_ = std::move(smaller);
+  CheckProposal();
   return proposed_;
+}
+
+void InSyncReplicas::CheckProposal() const {
+  const auto is_proposed = [this](BrokerId broker) { return absl::c_linear_search(proposed_->isr, broker); };
+  SLIP_CHECK_EQ(proposed_->partition_epoch, set_.partition_epoch);
+  SLIP_CHECK(is_proposed(self_) == IsInSync(self_));
+
+  const bool keeps_all_members = absl::c_all_of(set_.isr, is_proposed);
+  for (const BrokerId member : proposed_->isr) {
+    const bool joins = !IsInSync(member);
+    if (!joins) continue;
+    SLIP_CHECK(keeps_all_members && !alone_);
+    SLIP_CHECK(IsFollower(member));
+    SLIP_CHECK_GE(followers_.at(member).log_end, epoch_start_);
+  }
 }
 
 void InSyncReplicas::OnDecided(const std::optional<ReplicaSet>& set) {

@@ -165,6 +165,8 @@ class InSyncReplicas {
     return follower.log_end == log_end || now - follower.caught_up_at <= lag_max_;
   }
   bool MayJoin(BrokerId replica, const Follower& follower, Offset high_watermark, Offset log_end) const;
+  // Aborts unless the proposal that was just made is safe. `set_` comes from outside, so it may hold anything.
+  void CheckProposal() const;
 
   BrokerId self_;
   std::chrono::milliseconds lag_max_;  // replica.lag.time.max.ms

@@ -1,9 +1,11 @@
 #include "controller/elections/elections.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "controller/elections/eligible_replicas.h"
+#include "log/base/check.h"
 
 namespace slipstream {
 namespace {
@@ -29,6 +31,26 @@ BrokerId ChooseOutsideIsr(Election election, const TopicPartition& partition, co
   if (replicas.size() == 1) return first(is_online);
   return ReplicasToWaitFor(partition, before, context).empty() ? MostComplete(partition, before, context)
                                                                : BrokerId{-1};
+}
+
+// Aborts if an election has broken a rule. The rules hold for any `before`, which may come from a file or an embedder.
+void CheckElection(Election election, const TopicPartition& partition, const Leadership& before,
+                   const Leadership& after, const ControllerContext& context) {
+  // If any replica is known to have all committed records, a clean election chooses such a replica.
+  if (election != Election::kUnclean && HasCompleteReplica(before))
+    SLIP_CHECK(Contains(before.isr, after.leader) || Contains(before.eligible, after.leader));
+
+  // Only the leader joins the ISR by an election. Followers must catch up first.
+  if (context.IsOnline({partition, after.leader})) SLIP_CHECK(Contains(after.isr, after.leader));
+  for (const BrokerId member : after.isr) {
+    SLIP_CHECK(member == after.leader || Contains(before.isr, member));
+    SLIP_CHECK(!Contains(after.eligible, member) && !Contains(after.last_eligible, member));
+  }
+
+  // The new epochs fence the old leader and its pending ISR change.
+  constexpr int32_t kHighestEpoch = std::numeric_limits<int32_t>::max();
+  if (before.leader_epoch.value < kHighestEpoch) SLIP_CHECK_GT(after.leader_epoch, before.leader_epoch);
+  if (before.partition_epoch < kHighestEpoch) SLIP_CHECK_GT(after.partition_epoch, before.partition_epoch);
 }
 
 }  // namespace
@@ -65,6 +87,7 @@ std::optional<Leadership> Elect(Election election, const TopicPartition& partiti
   if (election == Election::kControlledShutdown)
     std::erase_if(isr, [&](BrokerId broker) { return context.shutting_down.contains(broker); });
   SetIsr(partition, std::move(isr), context, after);
+  CheckElection(election, partition, before, after, context);
   return after;
 }
 

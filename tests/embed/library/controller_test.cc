@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <random>
+
 namespace slipstream::controller {
 namespace {
 
@@ -226,6 +229,83 @@ TEST(ControllerTest, AConfirmedRecordWinsAgainstANewerEpoch) {
   EXPECT_EQ(ElectMostCompleteAfter(state, leader_log, logs, alive).value_or(state).leader, 2) << "of another topic";
   logs[1].high_watermark = 2;
   EXPECT_EQ(ElectMostComplete(state, logs, alive).value_or(state).leader, 1);
+}
+
+// Draws arguments that follow no rule: negative and duplicate ids, leaders outside the ISR, epochs at their limits.
+class NonsenseArguments {
+ public:
+  explicit NonsenseArguments(uint32_t seed) : random_(seed) {}
+
+  int32_t DrawNumber() { return static_cast<int32_t>(random_() % 6) - 2; }
+
+  Ids DrawIds() {
+    Ids ids(random_() % 5);
+    for (int32_t& id : ids) id = DrawNumber();
+    return ids;
+  }
+
+  State DrawState() {
+    State state = Of({}, {}, DrawNumber());
+    for (Ids* const ids : {&state.replicas, &state.isr, &state.eligible, &state.last_eligible}) *ids = DrawIds();
+    const Ids epochs{INT32_MIN, -1, 0, 1, 5, INT32_MAX - 2, INT32_MAX};
+    state.leader_epoch = epochs[random_() % epochs.size()];
+    state.partition_epoch = epochs[random_() % epochs.size()];
+    state.min_isr = DrawNumber();
+    return state;
+  }
+
+  Replicas::Stored DrawLog() {
+    Replicas::Stored stored{.partition = {"orders", 0}, .topic_id = {1}};
+    stored.log_end = DrawNumber();
+    stored.high_watermark = DrawNumber();
+    for (const int32_t epoch : DrawIds()) stored.epoch_starts[epoch] = DrawNumber();
+    return stored;
+  }
+
+ private:
+  std::mt19937 random_;
+};
+
+TEST(ControllerTest, NonsensicalStatesNeitherAbortNorLowerAnEpoch) {
+  int new_leaders = 0;
+  for (uint32_t seed = 1; seed <= 5000; ++seed) {
+    NonsenseArguments nonsense(seed);
+    const State state = nonsense.DrawState();
+    const int32_t broker = nonsense.DrawNumber();
+    const Ids living = nonsense.DrawIds(), origin = nonsense.DrawIds(), target = nonsense.DrawIds();
+    const Brokers alive(living.begin(), living.end());
+    const Replicas::IsrChange change{state.partition, state.leader_epoch, state.partition_epoch, target};
+    const Replicas::Stored leader_log = nonsense.DrawLog();
+    Logs logs;
+    for (const int32_t id : nonsense.DrawIds()) logs[id] = nonsense.DrawLog();
+
+    (void)Create(state.partition, state.topic_id, target, alive);
+    (void)CreateFromCopy(leader_log, broker, target);
+    const std::vector<std::optional<State>> decisions{
+        SetMinIsr(state, nonsense.DrawNumber()),
+        AcceptIsr(state, change, alive),
+        BrokerDied(state, broker, alive),
+        BrokerStarted(state, broker, alive, LastStop::kClean),
+        BrokerStarted(state, broker, alive, LastStop::kUnclean),
+        ElectMostComplete(state, logs, alive),
+        ElectMostCompleteAfter(state, leader_log, logs, alive),
+        ElectUnclean(state, logs, alive),
+        ElectUncleanAfter(state, leader_log, logs, alive),
+        MoveLeader(state, broker, alive),
+        Reassign(state, target, alive),
+        ReassignFrom(state, origin, target, alive),
+    };
+
+    for (const std::optional<State>& next : decisions) {
+      if (!next) continue;
+      ASSERT_GE(next->partition_epoch, state.partition_epoch) << "seed " << seed;
+      ASSERT_GE(next->leader_epoch, state.leader_epoch) << "seed " << seed;
+      if (next->leader == state.leader) continue;
+      ASSERT_GT(next->leader_epoch, state.leader_epoch) << "seed " << seed;
+      ++new_leaders;
+    }
+  }
+  EXPECT_GT(new_leaders, 100);
 }
 
 }  // namespace

@@ -124,6 +124,26 @@ void Checks::CheckIsr(int32_t partition) {
   }
 }
 
+// INV-11 before a record is at stake: the leader must wait for every ISR member that the controller could elect.
+// The controller stores a decision before it sends it, so this also holds when a crash makes it forget decisions.
+void Checks::CheckMaximalIsrs(int32_t node, Process& process) {
+  for (int32_t partition = 0; partition < static_cast<int32_t>(truths_.size()); ++partition) {
+    const Leadership& now = truths_[static_cast<size_t>(partition)].now;
+    if (now.leader != BrokerId{node}) continue;
+
+    // The node may have restarted or resigned, or the state may still be on its way.
+    const HostedPartition* const led = process.catalog().FindPartition({kTopic, partition});
+    if (led == nullptr || led->leaving || led->leader_epoch != now.leader_epoch) continue;
+    // Until it has applied its first state, a partition has leader epoch 0 and one replica.
+    if (led->leader_epoch == LeaderEpoch{0} && led->replicas.set().replicas.size() == 1) continue;
+
+    for (const BrokerId member : now.isr)
+      if (!led->replicas.CountsAsInSync(member))
+        Report("INV-11", partition, "the maximal ISR of node ", node, " lacks node ", member.value,
+               " in partition epoch ", led->replicas.set().partition_epoch, "; the controller has ", now.ToString());
+  }
+}
+
 void Checks::OnDeleted(int32_t partition, int32_t node) {
   Copy& copy = CopyOf(partition, node);
   if (!copy.is_assigned && copy.batches.empty()) return;  // it has had no log

@@ -63,6 +63,8 @@ class Checks {
   }
   // The controller has decided something.
   void LookAtController(const ControllerContext& context);
+  // Checks that the maximal ISR contains the controller's ISR, wherever the node leads in the controller's epoch.
+  void CheckMaximalIsrs(int32_t node, Process& process);
 
   // A producer was told that all in-sync replicas have its batch.
   void OnAcknowledged(int32_t partition, Offset base, uint32_t crc);

@@ -208,6 +208,11 @@ class ClusterSimulation {
   void LookAtController(const ControllerContext& context) {
     checks_.LookAtController(context);
     contents_.LookAtController(context);
+    for (const std::unique_ptr<Node>& node : nodes_) CheckMaximalIsrs(*node);
+  }
+
+  void CheckMaximalIsrs(Node& node) {
+    if (node.process != nullptr && !node.disk->crashed()) checks_.CheckMaximalIsrs(node.number, *node.process);
   }
 
   void Observe(Node& node) {
@@ -223,6 +228,7 @@ class ClusterSimulation {
     checks_.Look(node.number, *node.process, *node.disk);
     if (const ControllerService* const controller = node.process->controller(); controller != nullptr)
       LookAtController(controller->context());
+    CheckMaximalIsrs(node);
     contents_.Look(node, /*is_last=*/false);
     faults_.AfterStep(node);
     if (node.disk->crashed())
