@@ -135,7 +135,7 @@ asio::awaitable<void> FetchLane::PreparePartitions() {
 }
 
 void FetchLane::CompactSomeLogs() {
-  // The other lanes come first, however many logs of this one wait.
+  // Offer the free log cleaner to the other lanes first, even if this lane has more logs to compact.
   if (maintenance_.PollCompaction() && siblings_ != nullptr && siblings_->OfferLogCleaner(kind_)) return;
   maintenance_.StartCompaction();
 }
@@ -248,7 +248,8 @@ std::chrono::nanoseconds FetchLane::WaitForRate() const {
 
 bool FetchLane::StartFetch() {
   if (WaitForRate().count() > 0) return false;
-  // A lane without partitions gets them with the next response of the other one.
+  // Take over the partitions that wait for this lane. An empty lane skips this: the other lane transfers them after its
+  // next response.
   if (siblings_ != nullptr && !partitions_.session().Idle()) siblings_->CollectPartitions(kind_);
   partitions_.ReportStoredLogStarts();
   quota_.Apply();
@@ -289,7 +290,8 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
       fetch.exchange, session.built_with_topic_ids() ? FetchRequest::kVersionMax : kFetchVersionByName);
 }
 
-// A small amount is written before the next partition has its turn, larger ones in parallel.
+// Writes the records at once if LaneWriter::Begin can. Otherwise a coroutine finishes the write, in parallel with the
+// writes of other partitions.
 void FetchLane::StartWrite(const FetchedRecords& fetched, Fetch& fetch) {
   WriteResult begun = writer_.Begin(fetched);
   if (begun.remaining == WriteResult::Remaining::kNothing) {
@@ -322,8 +324,8 @@ asio::awaitable<void> FetchLane::OnConnectionError(absl::Status why) {
   partitions_.response_size().OnFailure();
   topic_check_.DoubtAll();
   if (!run_.stopping()) reports_.events.OnNoResponse(leader_.broker_id());
-  // A connection that breaks is made again at once: the leader is lost only if that fails too. A timeout has waited
-  // long enough the first time.
+  // Report the leader as lost only after two failures in a row, because reconnecting may help. Report a timeout at
+  // once, because the lane has already waited.
   if (!run_.stopping() && (connection_failures_ > 0 || absl::IsDeadlineExceeded(why))) reports_.LeaderLost(why);
   co_await PauseAfterFailure(std::string(why.message()));
 }

@@ -1,8 +1,8 @@
 // A fetch lane: one fetch session over some of a fetcher thread's partitions. Its loop truncates, fetches and writes,
 // again and again (FT-03..FT-43 in fetcher/RULES.md).
 //
-// The loop is one coroutine. Beside it, on the same thread, run the fetch under way, the writes of two responses,
-// queries to the leader, flushes and deletions of files. No other thread touches a lane; counters may be read.
+// The loop is one coroutine. Other coroutines on the same thread run the current fetch, the writes of up to two
+// responses, queries to the leader, flushes and file deletions. No other thread touches a lane; counters may be read.
 //
 // One round, for a fetcher without a replica id:
 //   1. Response N is processed: batch headers are checked, fetch offsets advance.
@@ -174,8 +174,8 @@ class FetchLane {
   std::array<Fetch, kResponsesMax> fetches_;
   size_t last_fetch_ = 0;        // index of the fetch under way, or else of the last one
   int connection_failures_ = 0;  // in a row
-  // True while the loop only waits, for the leader or a timer. Partitions can then be added and removed at once, so no
-  // FollowedPartition* outlives such a wait.
+  // True while the loop only waits, for the leader or a timer. Partitions can then be added and removed at once, so the
+  // loop must not keep a FollowedPartition* across such a wait.
   bool between_rounds_ = false;
   bool without_work_ = false;  // it sleeps because there is nothing to fetch
 };

@@ -89,16 +89,17 @@ absl::Status FetchResponseHandler::AdvanceHighWatermarkAndLogStart(FollowedParti
 
 namespace {
 
-// Returns true if the entry only shows that the leader has more. Its offsets come again with those records.
+// Returns true if the entry has no records, and only shows a high watermark above the fetch offset. The caller may skip
+// it: the leader sends its high watermark and log start offset again with the records.
 bool OnlyAnnouncesRecords(const PartitionData& data, const FollowedPartition& partition) {
   return data.error_code == KafkaError::kNone && data.records.bytes.empty() &&
          data.diverging_epoch.end_offset < Offset{0} && data.preferred_read_replica < BrokerId{0} &&
          data.high_watermark > partition.fetch.fetch_offset;
 }
 
-// Returns true if the log ends with unconfirmed records of an earlier leader, just where this leader's log starts. A
-// leader forgets its epochs below the log start, so it cannot tell whether it had other records there. One of those may
-// have ended a transaction, which would stay open in this log forever.
+// Returns true if our log ends at the leader's log start offset, and its last records are from an earlier leader epoch
+// and not known to be committed. A leader forgets its epochs below the log start, so it cannot tell whether it had
+// other records there. One of those may have ended a transaction, which would stay open in this log forever.
 bool EndsInUncheckedRecords(const FollowedPartition& partition, Offset leader_log_start) {
   const PartitionLog& log = partition.log();
   return log.log_end_offset() == leader_log_start && log.high_watermark() < leader_log_start &&
@@ -118,7 +119,7 @@ std::optional<std::span<const FetchedRecords>> FetchResponseHandler::Process(con
   }
 
   const Clock::TimePoint now = config_.clock->Now();
-  // The part of a batch at the end of a response does not count against a rate limit, since it comes again.
+  // A partial batch at the end of a response is fetched again, so it does not count against the rate limit.
   size_t record_bytes = 0, counted_bytes = 0;
   bool serves_behind = false;
   for (const FetchableTopicResponse& topic : response.responses) {
@@ -206,16 +207,16 @@ void FetchResponseHandler::OnWritten(const FetchedRecords& fetched) {
     partitions_.MarkFailed(partition, followed);
   CountWritten(fetched.batches.size(), fetched.records, fetched.batch_count);
 
-  // A response without records ends a failure only if the partition has caught up. Otherwise the response may just have
-  // been full.
+  // A response without records clears the partition's failure only if the partition has caught up. If it is behind,
+  // other partitions may have filled the response.
   const bool has_all = !wrote && partition.lag == 0;
   if (wrote || has_all) partitions_.MarkCopied(partition);
   partitions_.Publish(partition);
   PartitionProgress& progress = partition.progress();
   progress.PublishLeader(fetched.leader_high_watermark);
 
-  // The high watermark of a new leader may lag for a moment. Its log end does not: the leader responds to that query
-  // once it knows (KIP-207).
+  // The high watermark of a new leader may lag for a moment. So ask with ListOffsets where its log ends: the leader
+  // returns that offset only once its high watermark is up to date (KIP-207).
   if (partition.fetch.IsFetched() && progress.TargetIsBeyond(fetched.leader_high_watermark))
     partitions_.Become(partition, FetchState::kCheckingLeaderEnd);
 }

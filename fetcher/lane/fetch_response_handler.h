@@ -34,7 +34,7 @@ class FetchResponseHandler {
   // --- the main path
   static bool IsFetchCurrent(const FetchPartitionData& asked, const PartitionFetchState& fetch);
   // Both return the bytes of records that were accepted; nullopt: the partition's part of the response is not used.
-  // `asked` is a copy: the session's own is gone once the partition is taken out of fetch requests.
+  // `asked` is passed by value, because the session frees its entry when the partition leaves the fetch requests.
   std::optional<size_t> ProcessPartition(FollowedPartition& partition, FetchPartitionData asked,
                                          const PartitionData& data);
   std::optional<size_t> AcceptRecords(FollowedPartition& partition, const FetchPartitionData& asked,

@@ -7,7 +7,8 @@
 namespace slipstream {
 namespace {
 
-// A response with half of this from one partition is bulk.
+// The fetch limit per partition in the tail and idle lanes. A lagging partition that gets at least half of it in one
+// response is transferred to the bulk lane.
 constexpr int32_t kTailPartitionBytes = 1 << 20;
 // Small enough for the processor's cache to hold what is received, checked and written, large enough that a write costs
 // little per byte: with 512 KiB a catch-up into memory is a fifth slower (`scripts/compare follow --settings`).
@@ -43,7 +44,8 @@ std::chrono::milliseconds TailWait(std::chrono::milliseconds wait_max, int32_t f
 }
 
 LaneKind LaneFor(LaneKind now, const LaneEvidence& seen) {
-  // The same measure in both directions, or a partition at the border would change lanes with every response.
+  // Use one threshold to enter and to leave the bulk lane. Otherwise a partition could change lanes with every
+  // response.
   const bool much = seen.response_bytes >= static_cast<uint64_t>(std::min(seen.asked_bytes, kTailPartitionBytes)) / 2;
   if (now == LaneKind::kBulk) return seen.lag > 0 || (much && !seen.is_replica) ? LaneKind::kBulk : LaneKind::kTail;
   if (seen.lag > 0 && much) return LaneKind::kBulk;

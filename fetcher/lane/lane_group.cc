@@ -54,7 +54,7 @@ PartitionLog* LaneGroup::LogOf(const TopicPartition& partition) {
 void LaneGroup::Add(InitialFetchState initial) {
   FetchLane* home = HomeOf(initial.partition);
   if (home == nullptr && initial.is_behind) home = &At(LaneKind::kBulk);
-  // A new one would wait for the idle lane's long poll if there is one under way; the tail comes round soon.
+  // If the idle lane is in a long poll, a new partition goes to the tail lane, whose polls are shorter by default.
   if (home == nullptr) home = &At(IdleIsFetching() ? LaneKind::kTail : LaneKind::kIdle);
   home->Add(std::move(initial));
 }

@@ -16,7 +16,7 @@
 namespace slipstream {
 namespace {
 
-// Of a partition with a quota, a response has as much as the quota allows in a second, and no less than this.
+// For a throttled partition, a fetch asks for at most one second of the quota, or this many bytes if that is more.
 constexpr int64_t kThrottledBytesMin = 64 << 10;
 
 // This many damaged responses in a row mean that the leader's log is damaged, not the network.
@@ -271,7 +271,7 @@ int32_t LanePartitions::BytesToAskFor(const FollowedPartition& partition) const 
 }
 
 // Partitions of the idle lane are not watched: one that is behind leaves that lane with the response that shows it.
-// Before the first response nothing is known to be behind, so that one is not held back by the quota, unlike in Kafka.
+// Unlike in Kafka, the quota never delays a partition's first fetch, because its lag is still unknown.
 void LanePartitions::WatchForQuota(FollowedPartition& partition) {
   if (kind_ != LaneKind::kIdle && partition.lag.value_or(0) > 0 && IsListedForQuota(partition)) {
     throttled_.Watch(partition);

@@ -6,8 +6,8 @@
 namespace slipstream {
 namespace {
 
-// The most that come back before one fetch. Any of them may use up the quota, and each one that comes and goes is named
-// in two requests.
+// The maximum number of throttled partitions that rejoin the session before one fetch. Any of them may use up the
+// quota, and each one that comes and goes is named in two requests.
 constexpr size_t kBackAtOnce = 64;
 
 }  // namespace

@@ -28,7 +28,7 @@ class LaneTombstones {
 
   const FetcherConfig& config_;
   FetchEvents& events_;
-  // A response may have waited for a suspended process, so it counts as of its request.
+  // Lags are dated by the request, because the process may have been suspended before it read the response.
   Timestamp asked_at_, lags_as_of_;
 };
 

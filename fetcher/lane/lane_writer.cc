@@ -20,8 +20,9 @@ double BytesBehind(const FetchedRecords& fetched) {
 
 }  // namespace
 
-// A follower does not know the ISR, but a member never lacks records below the high watermark. The next fetch of a lane
-// waits for all its writes, so a replica waits for the device only in the lane of those that catch up.
+// Chooses how to write. A follower does not know whether it is in the ISR, but it cannot be if it lacks records below
+// the high watermark. A slow write delays the next fetch of the whole lane. So a replica asks to bypass the page cache
+// only in the bulk lane, while it is more than kCachedEndBytes behind.
 WriteHint LaneWriter::HintFor(const FetchedRecords& fetched, size_t bytes) const {
   const bool catches_up = kind_ == LaneKind::kBulk && BytesBehind(fetched) > kCachedEndBytes;
   if (FetchesAsReplica(config_.role()) && !catches_up) return WriteHint::kAwaited;
@@ -56,8 +57,8 @@ WriteResult LaneWriter::Check(const FetchedRecords& fetched) {
   // with it: what it holds, if anything, lies below the leader's log start.
   const Offset base = RecordBatchView(fetched.batches).base_offset();
   const bool begins_again = base < log.log_end_offset();
-  // Checked before anything else, since kDataLoss from here on means that our own log is damaged. Records that were
-  // damaged on the way are good when they are fetched again.
+  // Check the batches before writing, so that a later kDataLoss can only mean that our own log is damaged. Records that
+  // were damaged on the way are good when they are fetched again.
   WriteResult result;
   result.status = begins_again ? log.CheckBatchesOfLogFrom(base, fetched.batches, &result.good_bytes)
                                : log.CheckBatches(fetched.batches, &result.good_bytes);

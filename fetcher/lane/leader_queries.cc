@@ -46,7 +46,7 @@ asio::awaitable<void> LeaderQueries::AskAll() {
   }
 }
 
-// Delays the partitions asked about only: the others are fetched on, and their fetches show how the leader is.
+// Delays only the partitions of the failed query. Fetches of the others continue, and show whether the leader is up.
 void LeaderQueries::OnQueryLost(const absl::Status& why) {
   for (FollowedPartition* partition : queues().TakeQueried()) partitions_.BackOff(*partition);
   reports_.CountFetchError();

@@ -127,7 +127,7 @@ void LogMaintenance::StartTimedFlushes(const FlushEnded& ended) {
   }
 }
 
-// What an fsync under way does not include is due again with the next write.
+// A running fsync may miss the newest records. The next write checks again whether they need a flush.
 void LogMaintenance::FlushIfDue(FollowedPartition& partition, FlushEnded ended) {
   PartitionLog& log = partition.log();
   if (config_.flush_mode == FlushMode::kDurable) return;

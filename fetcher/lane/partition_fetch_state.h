@@ -34,8 +34,8 @@ const char* FetchStateName(FetchState state);
 
 constexpr bool MayBecome(FetchState from, FetchState to) {
   if (from == FetchState::kFetching || to == FetchState::kFetching) return from != to;
-  // Such an older leader may have to be asked about several epochs, with a truncation after each response. From
-  // kTruncating: a newer leader named the divergence, and was downgraded before the log was truncated.
+  // The follower may have to ask a leader older than Kafka 2.7 about several epochs, and truncate after each response.
+  // From kTruncating: a newer leader named the divergence, and was downgraded before the log was truncated.
   return to == FetchState::kLookingUpEpoch && (from == FetchState::kLookingUpEpoch || from == FetchState::kTruncating);
 }
 
@@ -68,7 +68,8 @@ class PartitionFetchState {
   // a delay it stays false until LanePartitions::WakeDelayed.
   bool IsFetched() const { return state_ == FetchState::kFetching && !delayed_until; }
 
-  // Counts it as a failure. A partition that is delayed already is not delayed further (FT-07).
+  // Pauses the partition for `wait`, and counts one failure. A partition that is delayed already is not delayed further
+  // (FT-07).
   void Delay(TimePoint now, std::chrono::milliseconds wait) {
     ++failures;
     if (!Delayed(now)) delayed_until = now + wait;

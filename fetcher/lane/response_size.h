@@ -8,7 +8,8 @@ namespace slipstream {
 
 // For the first response over a long link: the sooner it ends, the sooner LinkWidth adds connections.
 inline constexpr int32_t kFirstFarResponseBytes = 1 << 20;
-// With Kafka's default buffers this takes nine round trips, so the one between two responses costs little.
+// With Kafka's default socket buffers, a response of this size takes nine round trips. One more round trip between two
+// responses then costs little.
 inline constexpr int32_t kFarResponseBytesMin = 4 << 20;
 
 // Small responses stay in the processor's cache. But each response costs the delay of the link, or of a slow leader,

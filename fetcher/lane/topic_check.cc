@@ -19,7 +19,8 @@ namespace {
 
 constexpr size_t kProbesPerRequest = 500;
 constexpr int32_t kProbeWaitMs = 100;
-// On a network so slow that each fetch is a long pause, most responses must still be used.
+// After a pause has triggered a topic check, ignore the pauses before this many responses. Otherwise a slow network
+// would trigger a check at every fetch.
 constexpr int kResponsesBetweenDoubts = 8;
 
 bool HasEpochGoneBack(const FollowedPartition& partition) {

@@ -19,15 +19,16 @@ std::optional<LogOffsets> OffsetsIfTruncated(const PartitionLog& log, Offset off
   return log.Removes(offset) ? std::optional(OffsetsForCut(log, offset)) : std::nullopt;
 }
 
-// Returns true if a truncation to `offset` would leave nothing of a copy that had committed records, or would begin it
-// at an offset that tells nothing about where the leader's log begins.
+// Returns true if truncating to `offset` would empty the log, and either remove committed records or go below the local
+// log start offset. `offset` then does not show where the leader's log starts.
 bool LeavesNothing(const PartitionLog& log, Offset offset) {
   const Offset start = log.local_log_start_offset();
   return log.log_end_offset() > start && (offset < start || (offset == start && log.high_watermark() > start));
 }
 
-// Returns true if compaction may have removed records because of those from `offset` on. If an unclean election has
-// lost these, the new leader still has the older ones. A round that has not ended shows in no offset.
+// Returns true if compaction may have removed older records because records at or above `offset` replaced them. If an
+// unclean election has lost the newer records, the new leader still has the older ones. compacted_offset() omits an
+// unfinished compaction, so this also checks the range that the cleaner may work on.
 bool MayHaveReplacedOlderRecords(const PartitionLog& log, Offset offset) {
   const Offset cleanable_end = std::min(log.high_watermark(), log.active_base_offset());
   return offset < log.compacted_offset() || (log.compacted() && offset < cleanable_end);
@@ -39,7 +40,7 @@ bool Truncator::StartOrNeedLookUp(FollowedPartition& partition) {
   PartitionLog& log = partition.log();
   const LeaderEpoch current = partition.fetch.current_leader_epoch;
   if (current >= LeaderEpoch{0} && log.latest_epoch() > current) {
-    // The log has records of a later leader, so this one is old: nothing is truncated on its word (INV-14).
+    // The log has a newer leader epoch than this leader. Do not truncate to match an outdated leader (INV-14).
     reports_.LeaderInDoubt("its leader epoch is older than the log's");
     partitions_.MarkFailed(
         partition, absl::FailedPreconditionError(absl::StrCat(
@@ -48,7 +49,7 @@ bool Truncator::StartOrNeedLookUp(FollowedPartition& partition) {
     return false;
   }
   if (log.latest_epoch() && !truncation_on_fetch_) return true;
-  // Records without any epoch cannot be compared: only what is surely the leader's stays (FT-10).
+  // Records without a leader epoch cannot be compared with the leader's, so truncate to the high watermark (FT-10).
   const bool empty = log.log_end_offset() == log.local_log_start_offset();
   if (!log.latest_epoch() && !empty && !TruncateTo(partition, log.high_watermark())) return false;
   partitions_.BecomeFetching(partition);
@@ -103,7 +104,7 @@ void Truncator::Apply(FollowedPartition& partition, const Truncation& plan, cons
     // If the plan is incomplete, the next fetch carries the new last epoch and may diverge again, one epoch further
     // back.
     partitions_.BecomeFetching(partition);
-    // A leader that reports a divergence where nothing can be truncated must not be asked without pause (BAD-15).
+    // Back off if the leader reports a divergence but the log stays the same, to avoid a busy loop (BAD-15).
     const bool unchanged = log.log_end_offset() == end_before && log.latest_epoch() == epoch_before;
     const bool again = unchanged && (diverged || partition.leader_end.end_offset < end_before);
     if (again && partition.fruitless_truncations == 0) partitions_.Delay(partition);  // else the delay below is longer
@@ -145,7 +146,8 @@ absl::Status Truncator::RemoveToCopyAgain(FollowedPartition& partition, Offset o
   if (offset > start) {
     SLIP_RETURN_IF_ERROR(PersistOffsets(partition, OffsetsForCut(log, offset)));
     SLIP_RETURN_IF_ERROR(log.TruncateTo(offset));
-    // Where transactions overlap, each truncation could open an earlier one.
+    // If a transaction is open now, drop the whole log: truncating to its start could remove the marker of an earlier,
+    // overlapping transaction.
     if (!log.producers().FirstOpenOffset()) return absl::OkStatus();
   }
   return RestartAt(partition, start);
@@ -157,8 +159,8 @@ void Truncator::DelayIfFruitless(FollowedPartition& partition) {
 
 bool Truncator::PublishIfChanged(FollowedPartition& partition, const LogOffsets& offsets) {
   const PartitionLog& log = partition.log();
-  // The files may still tell an older log start. Where all segments go, a crash half way would leave a log that ends
-  // between the two, as if records had been missed.
+  // The checkpoint files may still hold an older log start offset. A crash while all segments are being removed could
+  // leave the log end between the old and the new log start offset, which would look like a gap.
   const bool keeps_some = offsets.high_watermark > offsets.log_start_offset;
   // A high watermark that stays too high would count new records as committed after a restart.
   const bool unchanged = keeps_some && offsets.recovery_point == log.recovery_point() &&
@@ -166,8 +168,7 @@ bool Truncator::PublishIfChanged(FollowedPartition& partition, const LogOffsets&
                          offsets.log_start_offset == log.log_start_offset() &&
                          offsets.log_start_needs_checkpoint == log.log_start_needs_checkpoint();
   if (unchanged) return false;
-  // Before the checkpoint files are written: another thread that writes them meanwhile must not raise the offsets
-  // again.
+  // Publish first. Otherwise another thread could write the old, higher offsets back to the checkpoint files.
   partition.progress().Publish(offsets);
   return true;
 }
@@ -213,7 +214,8 @@ bool Truncator::Truncate(FollowedPartition& partition, Offset offset, const absl
   }
   const Offset end = log.log_end_offset();
   if (end >= end_before) return true;
-  // A truncation in several steps gets no records in between: only one that takes new records may be fruitless.
+  // A truncation is fruitless if it removes all records fetched since the last one. Skip the count if none were
+  // fetched, as between the steps of one truncation.
   if (end_before > partition.last_truncation)
     partition.fruitless_truncations = end <= partition.last_truncation ? partition.fruitless_truncations + 1 : 0;
   partition.last_truncation = end;
@@ -268,7 +270,7 @@ void Truncator::Apply(FollowedPartition& partition, const OffsetReset& reset, co
     partitions_.ForgetLeaderOffsets(partition);
   }
   partitions_.BecomeFetching(partition);
-  // A leader that refuses an offset which lies between the ends of its log must not be asked without pause.
+  // The leader refused an offset that is inside its log. Back off, to avoid a busy loop.
   if (reset.kind == OffsetReset::Kind::kKeep) partitions_.Delay(partition);
   if (reset.kind == OffsetReset::Kind::kTruncate) DelayIfFruitless(partition);
 }

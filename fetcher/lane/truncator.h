@@ -82,7 +82,7 @@ class Truncator {
     FollowedPartition* partition = nullptr;
     OffsetReset reset;
   };
-  // Makes those that gap.policy allows.
+  // Applies the offset resets that gap.policy allows.
   void MakeResets(const std::vector<PlannedReset>& wanted);
   void Apply(FollowedPartition& partition, const OffsetReset& reset, const absl::Status& persisted);
   bool ContinuesOverGap(FollowedPartition& partition, const OffsetReset& reset);

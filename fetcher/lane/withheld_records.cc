@@ -11,7 +11,8 @@ bool ResponseLimit::OnResponse(int32_t asked_bytes, int64_t record_bytes, bool s
   // A size that is too large costs two empty responses, so it is tried only after this many full ones.
   constexpr int kFullResponsesToGrow = 16;
   const bool is_withheld = serves_none_behind && 2 * record_bytes < asked_bytes;
-  // A single one proves little: the partition may have joined meanwhile, or its next batch may be large.
+  // Shrink only after two such responses in a row. One may just mean that the partition joined after the request, or
+  // that its next batch is large.
   if (std::exchange(was_withheld_, is_withheld) && is_withheld) {
     bytes_ = std::max(Apply(asked_bytes) / 2, kBytesMin);
     full_responses_ = 0;

@@ -1,8 +1,9 @@
 // What a response without records means, for all readers. Pure.
 //
-// Below the end of the log such a response is no end. With tiered storage Kafka sends it, without an error or a
-// throttle time, while its quota for remote reads is used up. It also does if the store cannot deliver all bytes that
-// were asked for within 500 ms. Only ProveNoBatches (read_connection.h) can show that the offsets have no batches.
+// An empty response does not prove that the reader has reached the log end. With tiered storage Kafka sends it, without
+// an error or a throttle time, while its quota for remote reads is used up. It also does if the store cannot deliver
+// all bytes that were asked for within 500 ms. Only ProveNoBatches (read_connection.h) can show that the offsets have
+// no batches.
 #pragma once
 
 #include <absl/strings/string_view.h>
