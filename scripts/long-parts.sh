@@ -40,13 +40,21 @@ part_tables() {
   run_ctest release -C long -L '^long$'
 }
 
+# plain cmake builds everything with the system's compiler, also unit tests and benchmarks, and plain ctest passes
+part_cmake() {
+  scripts/setup build
+  cmake -B build/cmake
+  cmake --build build/cmake --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}"
+  run_ctest cmake
+}
+
 # the C++ tests and simulators under AddressSanitizer and UndefinedBehaviorSanitizer; --asan is short for it
 part_asan() {
   scripts/build asan cxx_tests
   run_ctest asan -C long -L '^cxx$'
 }
 
-# the same under ThreadSanitizer; also mirror, backup, restore and three brokers of join with four threads
+# ThreadSanitizer for the C++ tests and simulators, mirror, backup, restore, and three brokers of join
 part_tsan() {
   scripts/build tsan cxx_tests slipstream
   run_ctest tsan -C long -L '^cxx$'
@@ -136,7 +144,7 @@ part_level() {
   unittest tests.system.kafka.long_metadata_level
 }
 
-# mirror, restore and link store the notes of 10,000 topics with long names on real Kafka, and resume what that
+# mirror, restore and link store the notes of 10,000 topics with long names on real Kafka, and resume what an
 # older commit began; each spelling of a selection in a link and in promote
 part_notes() {
   program_and_kafka 4.1.0

@@ -125,7 +125,7 @@ add_library(slipstream_test_base STATIC ${test_run} ${test_data})
 slipstream_use_level(slipstream_test_base tests)
 target_link_libraries(slipstream_test_base PUBLIC slipstream_log slipstream_options GTest::gmock)
 
-# Optimized, because the simulators and the crash tests spend their time in it.
+# The preset release optimizes it, because the simulators and the crash tests spend their time in it.
 file(GLOB support CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
 list(REMOVE_ITEM support ${test_run} ${test_data})
 slipstream_library(test_support "${support}" slipstream_fetcher slipstream_test_base)
@@ -133,7 +133,7 @@ slipstream_library(test_support "${support}" slipstream_fetcher slipstream_test_
 include(slow_cases.cmake)
 
 # Builds NAME_tests and adds it as the test NAME, and its slow cases as NAME_slow.
-# OPTIMIZED is for tests that repeat their code thousands of times.
+# OPTIMIZED is for tests that repeat their code thousands of times; the quick build ignores it.
 function(slipstream_test_program name cost)
   cmake_parse_arguments(PARSE_ARGV 2 test "OPTIMIZED" "FOLDER" "SOURCES;LIBRARIES")
   slipstream_group_sources(grouped ${name}_tests ${test_SOURCES})

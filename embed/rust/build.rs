@@ -30,7 +30,7 @@ fn link() -> Result<(), String> {
     }
     let library = folder.join(if is_static { "libslipstream.a" } else { "libslipstream.so" });
     if !library.exists() {
-        let hint = if is_static { "; only the library of a release has the archive" } else { "" };
+        let hint = if is_static { "; only scripts/release --library makes the archive" } else { "" };
         return Err(format!("{} does not exist{hint}", library.display()));
     }
     println!("cargo:rustc-link-search=native={}", folder.display());

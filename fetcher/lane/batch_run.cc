@@ -40,7 +40,7 @@ BatchRun FindBatchRun(ByteSpan records, const BatchRunRules& rules) {
     run.records += static_cast<uint64_t>(std::max(0, batch.record_count()));
     ++run.batches;
   }
-  // What comes before records of an old format is good.
+  // The batches before records of an old format are valid.
   if (walker.status().ok() || (absl::IsUnimplemented(walker.status()) && run.bytes > 0)) return run;
   run.end = BatchRun::End::kWrong;
   run.error = walker.status();

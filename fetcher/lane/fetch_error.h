@@ -19,7 +19,7 @@ struct FetchErrorRule {
   bool leader_in_doubt = false;  // ask the cluster who leads now
 };
 
-// REQUIRES: the request had the partition's current leader epoch. What comes for an older one does not count (FT-30).
+// REQUIRES: the request had the partition's current leader epoch. A response for an older epoch is ignored (FT-30).
 FetchErrorRule RuleForFetchError(KafkaError error);
 
 // Returns true if the error of an OffsetForLeaderEpoch response means that this client cannot use the request. Before

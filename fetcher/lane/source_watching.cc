@@ -32,7 +32,7 @@ void LanePartitions::Doubt(FollowedPartition& partition) {
   if (partition.fetch.delayed_until) return;  // WakeDelayed continues
   if (partition.fetch.state() != FetchState::kFetching) {
     queues_.Drop(partition);
-    partition.fetch.Become(FetchState::kFetching);  // what it waited for comes up again
+    partition.fetch.Become(FetchState::kFetching);  // a later response restarts its truncation or query
   }
   Become(partition, FetchState::kLookingUpEpoch);
 }

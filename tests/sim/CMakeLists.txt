@@ -38,7 +38,7 @@ slipstream_seeds(sim_mirror_sharing_seeds 10 30 slipstream-mirror-sim --sharing)
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
 
-# So does the link's. It takes the virtual time from the mirrors'.
+# The link's simulator uses the same virtual clocks, so it has its own program too.
 slipstream_simulator(sim_link ${CMAKE_CURRENT_SOURCE_DIR}/link slipstream_sim slipstream_sim_mirror slipstream_link)
 slipstream_simulator_program(slipstream-link-sim link/main.cc slipstream_sim_link)
 slipstream_cxx_test(sim_link_scenes 1 slipstream-link-sim --scenes)

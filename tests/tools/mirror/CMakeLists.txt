@@ -1,5 +1,6 @@
 # The program as a mirror between embedded leaders.
 slipstream_python_test(mirror_runs 60 MODULES test_options test_runs test_far.RequestSizeTest)
+slipstream_python_test(mirror_runs_optimized 40 MODULES test_runs LABELS all)
 slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_translate LABELS all)
 slipstream_python_test(mirror_takeover 8 MODULES test_takeover)
 slipstream_python_test(mirror_surprises 8 MODULES test_far_behind test_weaker_copies LABELS all)
