@@ -141,6 +141,38 @@ TEST_F(MoveSteps, NoScriptMakesAShareGroupRepeatRecords) {
   }
 }
 
+TEST_F(MoveSteps, NoScriptAdvancesAShareGroup) {
+  const TopicPartition jobs{"jobs", 0};
+  for (const int64_t start : {0, 49, 51, 100}) {
+    SCOPED_TRACE(start);
+    MoveStep step;
+    CompareShareStarts("workers", {{jobs, Offset{150}}}, {{jobs, Offset{start}}}, ShiftedCopy(), KafkaTools(), step);
+
+    EXPECT_THAT(step.commands, testing::ElementsAre(testing::EndsWith("--to-offset 50")));
+    EXPECT_EQ(step.is_manual, start < 50);
+    EXPECT_EQ(step.text.ends_with("needs the skipped records"), start < 50);
+    EXPECT_THAT(step.text, testing::Not(testing::HasSubstr("may repeat")));
+  }
+}
+
+TEST_F(MoveSteps, NoScriptAdvancesAConsumerGroup) {
+  facts_.groups["billing"].returning.push_back({TopicPartition{"visits", 0}, Offset{25}, 15});
+  EXPECT_THAT(Commands(), testing::ElementsAre(testing::StartsWith("? kafka-consumer-groups --reset-offsets")));
+}
+
+TEST_F(MoveSteps, OnlyGroupsWithOffsetsAtTheSourceMove) {
+  const AuditedOffset copied{.partition = {"jobs", 0}, .place = {Offset{10}, Offset{10}}, .copy = Offset{10}};
+  AuditedOffset leftover = copied;
+  leftover.is_leftover = true;
+
+  AuditFacts audit = ShiftedCopy();
+  audit.groups.push_back({.name = "reader", .offsets = std::vector{leftover, copied}, .runs_at_copy = false});
+  audit.groups.push_back({.name = "stranger", .offsets = std::vector{leftover}, .runs_at_copy = false});
+  const MoveFacts facts = MoveFactsOf(audit, MirrorConfig());
+  EXPECT_TRUE(facts.groups.contains("reader"));
+  EXPECT_FALSE(facts.groups.contains("stranger"));
+}
+
 TEST_F(MoveSteps, NoScriptAddsAPermissionWithoutItsException) {
   facts_.target_acls.emplace();
   for (const char* const allowed : {"*", "bob"}) {

@@ -79,16 +79,27 @@ class StepsTest(StepsTestCase):
         self.mirror("--start-at", "end", "--start-at", value_of("--start-at", step["text"]))
         self.assertEqual((self.gate(), self.target.read_records("users", 0)), ({}, {0: ("ann", "1")}))
 
-    def test_a_group_returns_to_the_targets_own_topic(self):
+    def mirror_both_ways(self, reader_of_visits):
         self.target.create("visits")
         self.target.put("visits", 0, [("key", "value")] * 30, age_ms=HOUR_MS)
         self.target.delete_records("visits", 0, 10)
         self.check(EXIT_DONE, "mirror", "--source", self.target.address, "--target", self.source.address, "--topic", "visits",
                    "--topic-prefix", "west.", "--until", "caught-up")
-        self.source.commit("billing", "west.visits", 0, 15)
+        self.source.commit(reader_of_visits, "west.visits", 0, 15)
         self.mirror("--group", ".*", "--topic-prefix", "east.")
 
+    def test_a_group_of_other_topics_gets_no_step(self):
+        self.mirror_both_ways(reader_of_visits="indexer")
+        self.target.commit("indexer", "visits", 0, 12)
+        self.sides = *self.sides[:4], "--topic", "orders"
+        for command in ["verify", "--complete"], ["doctor"]:
+            with self.subTest(command[0]):
+                self.assertEqual(self.steps(*command, "--group", ".*", "--topic-prefix", "east."), {})
+
+    def test_a_group_returns_to_the_targets_own_topic(self):
+        self.mirror_both_ways(reader_of_visits="billing")
         step = self.gate("--topic-prefix", "east.")["reads-again"]
+        self.assertTrue(step["manual"])
         self.assertIn("group billing will read up to 15 records again", step["text"])
         self.assertEqual([value_of(flag, *step["commands"]) for flag in ("--group", "--topic", "--to-offset")], ["billing", "visits:0", "25"])
         self.target.commit("billing", "visits", 0, 25)

@@ -46,7 +46,7 @@ using AclsOfCluster = std::optional<std::vector<DescribeAclsResource>>;  // null
 struct MoveFacts {
   KafkaTools source, target;
   std::map<std::string, MovingTopic> topics;  // by the source's names
-  std::map<std::string, MovingGroup> groups;  // that read them
+  std::map<std::string, MovingGroup> groups;  // with offsets in them at the source
   std::set<std::string> chosen_settings;      // by --topic-config
   std::set<BrokerId> links;                   // brokers of the target that get no replicas
   std::map<BrokerId, std::string> racks;      // of its other brokers

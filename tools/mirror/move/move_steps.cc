@@ -91,7 +91,8 @@ void AddRepeatSteps(const std::string& name, const MovingGroup& group, const Kaf
                      .is_manual = true});
   if (group.returning.empty()) return;
 
-  MoveStep step{.cause = "reads-again", .groups = {name}};
+  // The commands advance offsets, and the target may run its own application under this group id.
+  MoveStep step{.cause = "reads-again", .groups = {name}, .is_manual = true};
   int64_t repeated = 0;
   for (const ReturningOffset& offset : group.returning) {
     repeated += offset.repeated;
@@ -99,7 +100,8 @@ void AddRepeatSteps(const std::string& name, const MovingGroup& group, const Kaf
                                         QuoteForShell(offset.original.topic), ":", offset.original.partition,
                                         " --to-offset ", offset.place.value));
   }
-  step.text = describe(repeated, "no mirror carries offsets back to the target's own topics; set them there");
+  step.text = describe(repeated, "no mirror carries offsets back to the target's own topics");
+  step.text += "; advance them only if no consumer of this group at the target still needs those records";
   steps.push_back(std::move(step));
 }
 

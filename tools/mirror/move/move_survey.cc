@@ -200,7 +200,7 @@ class MoveSurvey {
     co_return absl::OkStatus();
   }
 
-  // A group that nobody has selected may be the forgotten application, so all count.
+  // A group that nobody has selected may be the forgotten application, so all readers of the topics count.
   asio::awaitable<absl::Status> AskGroups() {
     const Admin::GroupFilter is_of_consumers = [](const ListedGroup& group) { return MayBeCopied(group); };
     std::set<std::string> names;
@@ -208,8 +208,9 @@ class MoveSurvey {
     if (absl::IsUnimplemented(found.incomplete)) co_return absl::OkStatus();
 
     const auto moves = [this](const FetchedOffsetsOfTopic& topic) { return facts_.topics.contains(topic.name); };
-    for (const FetchedOffsetsOfGroup& group : found.groups)
-      if (std::ranges::any_of(group.topics, moves)) facts_.groups.try_emplace(group.group_id);
+    std::erase_if(found.groups,
+                  [&](const FetchedOffsetsOfGroup& group) { return std::ranges::none_of(group.topics, moves); });
+    for (const FetchedOffsetsOfGroup& group : found.groups) facts_.groups.try_emplace(group.group_id);
     for (const auto& [name, group] : facts_.groups) names.insert(name);
     SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> running, co_await FindGroupsWithMembers(source_, names));
     for (auto& [name, group] : facts_.groups) group.has_members = running.contains(name);
@@ -270,6 +271,8 @@ MoveFacts MoveFactsOf(const AuditFacts& audit, const MirrorConfig& config) {
 
   for (const GroupFacts& group : audit.groups) {
     if (!group.excuse.empty() || !group.offsets.ok()) continue;
+    if (std::ranges::all_of(*group.offsets, &AuditedOffset::is_leftover)) continue;  // it has none at the source
+
     int64_t& repeated = facts.groups[group.name].repeated;
     for (const AuditedOffset& offset : *group.offsets)
       if (offset.is_copied && offset.copy >= offset.place.lowest && offset.copy < offset.place.highest)

@@ -87,7 +87,7 @@ asio::awaitable<absl::Status> AddReturningOffsets(Admin& source, Admin& target, 
     const PlacesInOriginals places = TranslateBack(group, names, checkpoints, home);
     if (places.empty()) co_return absl::OkStatus();
     SLIP_CO_ASSIGN_OR_RETURN(auto unreached, co_await FindUnreached(target, originals, group.group_id, places));
-    facts.groups[group.group_id].returning = std::move(unreached);
+    facts.groups.at(group.group_id).returning = std::move(unreached);
     co_return absl::OkStatus();
   };
   co_return co_await AskAtOnce(source.io(), groups, ask);

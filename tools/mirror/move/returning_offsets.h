@@ -16,7 +16,7 @@ namespace slipstream {
 std::optional<Offset> PlaceInOriginal(const MirrorCheckpoint& checkpoint, Offset in_copy);
 
 // Fills MovingGroup::returning for `groups` of the source. `originals` reads the target, whose metadata has all topics.
-// The arguments outlive the call.
+// REQUIRES: `facts` has each of `groups`. The arguments outlive the call.
 asio::awaitable<absl::Status> AddReturningOffsets(Admin& source, Admin& target, PartitionReader& originals,
                                                   const std::vector<FetchedOffsetsOfGroup>& groups, MoveFacts& facts);
 

@@ -86,6 +86,7 @@ std::optional<AuditedOffset> PlaceShareStart(const TopicFacts& topic, int32_t in
 ShareGroupFacts CompareShareStarts(const std::string& group, const ShareStarts& at_source, const ShareStarts& at_copy,
                                    const AuditFacts& audit, const KafkaTools& target, MoveStep& step) {
   std::vector<AuditedOffset> backlog;
+  bool may_repeat = false, advances = false;
   for (const TopicFacts& topic : audit.topics) {
     if (!topic.excuse.empty() || !topic.source.ok() || !topic.copy.ok()) continue;
 
@@ -100,11 +101,23 @@ ShareGroupFacts CompareShareStarts(const std::string& group, const ShareStarts& 
       if (start->lacking > 0) backlog.push_back(*start);
       if (start->copy == start->place.lowest) continue;
 
-      step.is_manual = step.is_manual || start->place.lowest < start->place.highest;
+      may_repeat = may_repeat || start->place.lowest < start->place.highest;
+      // Without a start, a share group begins at the log end by default.
+      advances = advances || (start->copy.has_value() && *start->copy < start->place.lowest);
       step.commands.push_back(target.Call("share-groups", "--reset-offsets --execute --group ", QuoteForShell(group),
                                           " --topic ", QuoteForShell(topic.copy_name), ":", each->first.partition,
                                           " --to-offset ", start->place.lowest.value));
     }
+  }
+
+  if (!step.commands.empty()) {
+    step.cause = "share-start";
+    step.text = absl::StrCat("share group ", group, " would begin at other records in the copy; set its start once ",
+                             "it has stopped, with the tools of Kafka 4.4 or later");
+    if (may_repeat) step.text += ". Its exact place is unknown, so it may repeat records";
+    if (advances) step.text += ". Advance it only if none of its consumers at the target needs the skipped records";
+    step.groups.push_back(group);
+    step.is_manual = may_repeat || advances;
   }
   return {.name = group, .starts = std::move(backlog)};
 }
@@ -133,16 +146,9 @@ asio::awaitable<void> AskShareGroups(AuditedCluster& source, AuditedCluster& cop
     else
       group.starts = entry.second.status();
     group.copy_read = there.ok() ? listed_at_copy : there.status();
-    move.groups[name].is_share_group = true;
 
-    if (!step.commands.empty() && group.copy_read.ok()) {
-      step.cause = "share-start";
-      step.text = absl::StrCat("share group ", name, " would begin at other records in the copy; set its start once ",
-                               "it has stopped, with the tools of Kafka 4.4 or later",
-                               step.is_manual ? ". Its exact place is unknown, so it may repeat records" : "");
-      step.groups.push_back(name);
-      audit.steps.push_back(std::move(step));
-    }
+    if (entry.second.ok()) move.groups[name].is_share_group = true;  // otherwise its topics are unknown
+    if (!step.commands.empty() && group.copy_read.ok()) audit.steps.push_back(std::move(step));
 
     if (!config.commit_group_offsets || !IsCopiedGroup({.group_id = name}, config).value_or(true)) continue;
     // If the user has named it, the audit has taken it for a consumer group without offsets.

@@ -13,7 +13,7 @@ namespace slipstream {
 
 using ShareStarts = std::map<TopicPartition, Offset>;  // by one cluster's names
 
-// Returns the group's backlog, and adds the commands that set its start at the copy to `step`. Pure.
+// Returns the group's backlog, and fills the empty `step` if its start at the copy has to be set. Pure.
 ShareGroupFacts CompareShareStarts(const std::string& group, const ShareStarts& at_source, const ShareStarts& at_copy,
                                    const AuditFacts& audit, const KafkaTools& target, MoveStep& step);
 
