@@ -4,15 +4,11 @@
 
 An archive never changes.
 
-    log_dirs_5.tar.xz    fc9cbe7a
+    log_dirs_5.tar.xz    fc9cbe7a (with embedded_broker.c as it was then)
 """
 
-import os
 import shutil
 import signal
-import sys
-import unittest
-from pathlib import Path
 
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.kafka_cluster import KafkaCluster
@@ -179,11 +175,4 @@ class LaterWriter(write_log_dirs.Writer):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
-        sys.exit(__doc__)
-    os.environ["SLIPSTREAM"] = str(Path(sys.argv[1]).resolve())
-    write_log_dirs.archive = Path(sys.argv[2]).resolve()
-    if write_log_dirs.archive.exists():
-        sys.exit(f"{sys.argv[2]} exists, and an archive never changes; choose another name")
-    result = unittest.TextTestRunner().run(unittest.TestSuite([LaterWriter()]))
-    sys.exit(0 if result.wasSuccessful() else 1)
+    write_log_dirs.main(LaterWriter(), __doc__)

@@ -12,6 +12,7 @@ test_stored_*.py and tests/system/kafka/test_released_log_dirs.py.
     log_dirs_4.tar.xz    3eb8ffd6: also unfinished restores, key marks and repairs, a promoted topic
 """
 
+import gzip
 import os
 import shutil
 import signal
@@ -30,6 +31,7 @@ from tests.support.messages import Message
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream, wait_until
 from tests.support.proxy import Call, Proxy
 
+GZIP_MAGIC = b"\x1f\x8b\x08"
 # A backup stores the name of its machine.
 ON_NEUTRAL_HOST = ("unshare", "--user", "--map-root-user", "--uts", "sh", "-c", 'hostname released && exec "$@"', "sh")
 
@@ -37,6 +39,7 @@ ON_NEUTRAL_HOST = ("unshare", "--user", "--map-root-user", "--uts", "sh", "-c", 
 class Writer(ProgramTestCase):
     """Starts the processes as the tests do, but keeps what they stored."""
 
+    archive: Path
     work: Path
     runs: list[Slipstream]
 
@@ -327,8 +330,11 @@ class Writer(ProgramTestCase):
 
         for path in self.stored.rglob("*"):
             if path.is_file():
-                assert bytes(self.work) not in path.read_bytes(), f"{path} names a directory of this machine"
-        with tarfile.open(archive, "x:xz") as packed:
+                content = path.read_bytes()
+                if content.startswith(GZIP_MAGIC):  # the catalog of a backup
+                    content = gzip.decompress(content)
+                assert bytes(self.work) not in content, f"{path} names a directory of this machine"
+        with tarfile.open(self.archive, "x:xz") as packed:
             for path in sorted(self.stored.iterdir()):
                 packed.add(path, arcname=path.name, filter=without_owner)
 
@@ -343,12 +349,16 @@ class Writer(ProgramTestCase):
         self.pack()
 
 
-if __name__ == "__main__":
+def main(writer: Writer, usage: str | None) -> None:
     if len(sys.argv) != 3:
-        sys.exit(__doc__)
+        sys.exit(usage)
     os.environ["SLIPSTREAM"] = str(Path(sys.argv[1]).resolve())
-    archive = Path(sys.argv[2]).resolve()
-    if archive.exists():
-        sys.exit(f"{archive} exists, and an archive never changes; choose another name")
-    result = unittest.TextTestRunner().run(unittest.TestSuite([Writer()]))
+    writer.archive = Path(sys.argv[2]).resolve()
+    if writer.archive.exists():
+        sys.exit(f"{writer.archive} exists, and an archive never changes; choose another name")
+    result = unittest.TextTestRunner().run(unittest.TestSuite([writer]))
     sys.exit(0 if result.wasSuccessful() else 1)
+
+
+if __name__ == "__main__":
+    main(Writer(), __doc__)
