@@ -38,13 +38,6 @@ if(PROJECT_IS_TOP_LEVEL OR SLIPSTREAM_INSTALL OR SLIPSTREAM_TESTS)
   set(builds_everything ON)
 endif()
 
-find_program(CCACHE ccache)
-if(CCACHE AND PROJECT_IS_TOP_LEVEL)
-  # Precompiled headers carry time stamps; without these two ccache never hits.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
-    CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
-endif()
-
 include(cmake/required_packages.cmake)
 
 # What every target of ours is compiled with, and no target of an embedder. A warning ends only .ci/run and scripts/check: another

@@ -3,6 +3,19 @@
 
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Quick quick_build)
 
+find_program(CCACHE ccache)
+if(CCACHE AND PROJECT_IS_TOP_LEVEL)
+  set(CMAKE_CXX_COMPILER_LAUNCHER env
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864  # huge pages save about 8 % of a compiler's time
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime  # or ccache never hits with precompiled headers
+    # Saves a run of the preprocessor. It also makes comments count: g++ recognizes a precompiled `#pragma once` header by its bytes.
+    CCACHE_DEPEND=1)
+  if(NOT quick_build)  # clang's precompiled headers hold absolute paths, so they cannot serve another clone
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR})
+  endif()
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+endif()
+
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 if(EXISTS /sys/fs/cgroup/memory.max)  # the limit of a container
@@ -96,8 +109,6 @@ function(slipstream_declare_level level)
   target_link_libraries(slipstream_headers_${level} PRIVATE ${level_LIBRARIES})
   target_compile_options(slipstream_headers_${level} PRIVATE ${level_FLAGS})
   target_precompile_headers(slipstream_headers_${level} PRIVATE ${level_HEADERS})
-  # g++ recognizes a precompiled `#pragma once` header by its bytes, so ccache must not overlook a changed comment here.
-  set_property(TARGET slipstream_headers_${level} PROPERTY CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CMAKE_CXX_COMPILER_LAUNCHER})
 endfunction()
 
 # Compiles a target with the flags and the precompiled headers of a level.
