@@ -81,13 +81,13 @@ class FetchSession {
 
  private:
   struct Partition {
-    Asked asked;              // its name, and what the leader knows
-    FetchPartitionData data;  // what the next request says
-    bool told = false;        // some request has named it since it was added: a response may do so too
-    bool known = false;       // the leader has it in the session: a removal must be sent
-    bool dirty = false;       // listed in changed_
-    size_t changed_at = 0;    // invariant: if dirty, changed_[changed_at] points to this partition
-    uint64_t answered = 0;    // number of the last response that named it
+    Asked asked;                            // its name, and what the leader knows
+    FetchPartitionData data;                // what the next request says
+    bool told = false;                      // some request has named it since it was added: a response may do so too
+    bool known = false;                     // the leader has it in the session: a removal must be sent
+    bool dirty = false;                     // listed in changed_
+    size_t changed_at = 0;                  // invariant: if dirty, changed_[changed_at] points to this partition
+    uint64_t answered = 0;                  // number of the last response that named it
     std::list<Partition*>::iterator place;  // its entry in order_
   };
   using IdKey = std::pair<Uuid, int32_t>;

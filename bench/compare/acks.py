@@ -15,9 +15,9 @@ import time
 from bench.compare.append_delays import percentile
 from bench.compare.comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from bench.compare.joined import Joined
-from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program, wait_until
+from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 
 HEAD = ["brokers", "median, ms", "p99, ms", "records", "leader, % of a core", "follower, % of a core"]
 BUSY, IDLE = "busy", "idle"

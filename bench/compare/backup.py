@@ -18,9 +18,9 @@ from collections.abc import Callable
 
 from bench.compare.comparison import add_beside_argument, add_brief_argument, build_program, in_turns, note, report
 from bench.compare.follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_rounds, medians_of
-from tests.tools.backup.s3_server import S3Server
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.program_runs import program
+from tests.system.kafka.kafka_cluster import KafkaCluster
+from tests.tools.backup.s3_server import S3Server
 
 HEAD = ["program", "MB/s", "CPU-s/GB", "peak RSS MiB"]
 BUCKET = "bucket"

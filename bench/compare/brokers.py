@@ -12,11 +12,11 @@ import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.api_keys import CREATE_TOPICS, DELETE_TOPICS, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE
 from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.ports import free_port_range
 from tests.support.program_runs import Lead, wait_until
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 KAFKA_VERSION = "4.4.0"
 LOCAL = "127.0.0.1"

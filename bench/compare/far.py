@@ -38,9 +38,9 @@ from bench.compare.far_partitions import measure_memory, measure_verify, memory_
 from bench.compare.figures import Figures, in_turn
 from bench.compare.json_batches import json_batches
 from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+from tests.support.delay_line import DelayLine, delay_line, far_address, small_buffers_environment, what_is_missing
 from tests.system.kafka.kafka_cluster import kafka_script
 from tests.system.kafka.mirror_maker import mirror_maker_classpath
-from tests.support.delay_line import DelayLine, delay_line, far_address, small_buffers_environment, what_is_missing
 
 DEFAULT_HOST, TUNED_HOST, LEAD_HOST = 2, 3, 4
 DEFAULT_BUFFER = 102_400

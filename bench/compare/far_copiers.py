@@ -15,9 +15,9 @@ from typing import NamedTuple
 from bench.compare.brokers import LOCAL, Broker, Topic, unique
 from bench.compare.copies import Copy, franz_go_command, mirror_command, running, target_topic
 from bench.compare.warm_mirror_maker import WarmMirrorMaker
-from tests.system.kafka.harness import write_config
 from tests.support.delay_line import DelayLine, ProcessTraffic
 from tests.support.ports import free_port_range
+from tests.system.kafka.harness import write_config
 
 KERNEL_TUNED = -1
 

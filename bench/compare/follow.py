@@ -39,9 +39,9 @@ from bench.compare.comparison import (
     run_measured,
     settle,
 )
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.log_files import directory_bytes
 from tests.support.program_runs import program, wait_until
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 HEAD = ["follower", "MB/s", "range", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "machine CPU-s/GB", "seconds", "peak RSS MiB"]
 TOPIC = "compare"

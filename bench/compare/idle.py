@@ -16,8 +16,8 @@ from collections.abc import Callable
 
 from bench.compare.append_delays import append_delays, newest_log, percentile
 from bench.compare.comparison import add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
-from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 from tests.support.program_runs import program, wait_until
+from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 
 HEAD = ["follower", "idle", "leader, % of a core", "follower, % of a core", "median delay, ms", "p99, ms", "batches"]
 BUSY, IDLE = "busy", "idle"

@@ -4,9 +4,9 @@ import pathlib
 import signal
 import subprocess
 
+from tests.support.program_runs import program, wait_until
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.kafka_cluster import KafkaCluster
-from tests.support.program_runs import program, wait_until
 
 
 class Joined:

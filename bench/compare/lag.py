@@ -15,9 +15,9 @@ import time
 from bench.compare.append_delays import append_delays, newest_log, percentile
 from bench.compare.comparison import build_program, keep, note, report
 from bench.compare.followed import Followed
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.log_files import directory_bytes
 from tests.support.program_runs import wait_until
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 HEAD = ["beside", "held back by", "median delay, ms", "p99, ms", "batches", "copied, MB/s"]
 STEADY, BACKLOG = "steady", "backlog"

@@ -10,9 +10,9 @@ import time
 
 from bench.compare.client_delays import another_client
 from bench.compare.comparison import build_program, keep, report
-from tests.system.limits.brokers import JoinLimitsTestCase, LeadLimitsTestCase
 from tests.support.costly_requests import COSTLY, PASSWORD, USER, Costly
 from tests.support.limits_checks import LimitsChecks
+from tests.system.limits.brokers import JoinLimitsTestCase, LeadLimitsTestCase
 
 HEAD = ["request", "p99 alone, ms", "p99 beside it, ms", "slowest response, ms", "within bounds"]
 

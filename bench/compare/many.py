@@ -17,9 +17,9 @@ import time
 
 from bench.compare.comparison import build_program, report
 from bench.compare.followed import Followed
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.disks import Disk, what_is_missing
 from tests.support.program_runs import program, wait_until
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 HEAD = ["step", "seconds", "CPU-seconds"]
 TOPIC = "many"

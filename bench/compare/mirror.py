@@ -30,10 +30,10 @@ from bench.compare.brokers import LOCAL, Broker, Topic, use_kafka_version
 from bench.compare.comparison import IS_TRIAL, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
 from bench.compare.follow import GB, PARTITIONS, peak_rss_mib
 from bench.compare.warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.log_files import directory_bytes
 from tests.support.program_runs import program, wait_until
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 HEAD = ["mirror", "batches", "MB/s", "CPU-s/GB", "target broker CPU-s/GB", "peak RSS MiB"]
 TOPICS = {"large": "100 KB", "single": "one record", "unjoined": "100 records"}

@@ -26,8 +26,8 @@ from bench.compare.comparison import ROOT, build, build_program, memory_mib, not
 from bench.compare.copies import GB, MB, add_common_arguments, mirror_command, programs, running, target_topic
 from bench.compare.figures import Figures, in_turn
 from bench.compare.json_batches import json_batches
-from tests.tools.backup.s3_server import S3Server
 from tests.support.program_runs import Lead, program, wait_until
+from tests.tools.backup.s3_server import S3Server
 
 CASES = ("cluster", "ranges", "week", "month")
 PARTITIONS, BATCH_BYTES = 8, 100_000

@@ -11,9 +11,9 @@ import tempfile
 import time
 
 from bench.compare.comparison import build_program, keep, note, report, run_measured
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 HEAD = ["mirror", "seconds", "CPU-seconds", "fetched from the source, bytes", "from the target"]
 PARTITIONS_PER_TOPIC = 1000  # a controller refuses requests for 10,000

@@ -17,8 +17,8 @@ from collections.abc import Callable
 from bench.compare.comparison import OTHER, THIS, add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from bench.compare.follow import peak_rss_mib
 from bench.compare.joined import Joined
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.program_runs import wait_until
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 HEAD = ["broker", "seconds", "CPU-seconds", "peak RSS MiB"]
 RECORD_BYTES = 1000

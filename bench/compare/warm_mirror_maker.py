@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from bench.compare.brokers import Broker, Topic, unique
 from bench.compare.comparison import IS_TRIAL, note, process_cpu
 from bench.compare.copies import Copy, bytes_at
-from tests.system.kafka.mirror_maker import HERE, VERSION, MirrorMaker, java_command
 from tests.support.program_runs import wait_until
+from tests.system.kafka.mirror_maker import HERE, VERSION, MirrorMaker, java_command
 
 MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
 LASTING_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads"  # compiler threads never end

@@ -19,11 +19,11 @@ enum class QuotaPlace { kNone, kWatched, kLeftOut };
 
 // Why the source's partition counts as the one that was copied; see TopicCheck.
 enum class TopicTrust : uint8_t {
-  kById,     // fetches name the topic id, or a controller says so
-  kInDoubt,  // last records are compared before the next fetch
+  kById,       // fetches name the topic id, or a controller says so
+  kInDoubt,    // last records are compared before the next fetch
   kComparing,  // the comparison is under way
-  kCompared,  // the comparison has passed, and no response was accepted since
-  kUnbroken,  // responses have followed the comparison without an error or a pause
+  kCompared,   // the comparison has passed, and no response was accepted since
+  kUnbroken,   // responses have followed the comparison without an error or a pause
 };
 
 // After a failed background flush, a partition recovers only when both a write and a flush have succeeded. A write

@@ -74,7 +74,7 @@ class LogMaintenance {
   void Maintain(FollowedPartition& partition);
   // Returns the bound for the next round of compaction; nullopt: the log is no replica of a compacted partition.
   std::optional<Offset> UpdateTombstones(FollowedPartition& partition);
-  FollowedPartition* BeingCompacted();                              // nullptr: none of this lane
+  FollowedPartition* BeingCompacted();                             // nullptr: none of this lane
   FollowedPartition* PopNext(std::vector<TopicPartition>& names);  // nullptr: it has left the lane
 
   IoQueue& queue_;

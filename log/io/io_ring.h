@@ -52,9 +52,9 @@ class IoRing final : public IoQueue {
   asio::posix::stream_descriptor eventfd_;
   AsyncEvent slot_free_;
   std::vector<std::unique_ptr<Operation>> operations_;  // all slots; their number is fixed
-  std::vector<Operation*> free_;  // the slots that no caller holds; while it is empty, callers wait for slot_free_
+  std::vector<Operation*> free_;       // the slots that no caller holds; while it is empty, callers wait for slot_free_
   std::vector<Operation*> completed_;  // reused between drains
-  bool submit_posted_ = false;  // at most one submit waits in the io_context
+  bool submit_posted_ = false;         // at most one submit waits in the io_context
   // False once the ring is destroyed: handlers that it has posted to the io_context may run later.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   bool uncached_writes_ = true;  // false once the file system has refused RWF_DONTCACHE

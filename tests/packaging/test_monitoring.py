@@ -7,10 +7,10 @@ import urllib.request
 import promql_parser
 import yaml
 
-from tests.system.kafka.harness import KafkaTestCase, write_config
 from tests.packaging.good_states import GOOD_GROUP_STATES, GOOD_STATES
 from tests.packaging.paths import PACKAGING, TESTS
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.harness import KafkaTestCase, write_config
 
 DOCS = TESTS.parent / "docs"
 ALERTS = [rule for group in yaml.safe_load((PACKAGING / "monitoring" / "prometheus-rules.yml").read_text())["groups"] for rule in group["rules"]]

@@ -10,8 +10,6 @@ An archive never changes.
 import shutil
 import signal
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.released import write_log_dirs
 from tests.released.embedded_broker import run_embedded_broker
 from tests.released.program import CENTURY_MS
@@ -19,6 +17,8 @@ from tests.support.log_files import copied_end_offset
 from tests.support.messages import PRODUCE, Message
 from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.support.proxy import Call, Proxy
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 
 class LaterWriter(write_log_dirs.Writer):

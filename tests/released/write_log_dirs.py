@@ -21,8 +21,6 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 from tests.released.program import CENTURY_MS, DELETED_KEYS, KEPT_KEYS, KEYS_FLAGS, change_byte, object_with
 from tests.support.api_keys import PRODUCE
 from tests.support.client import BROKER, Client
@@ -30,6 +28,8 @@ from tests.support.log_files import copied_end_offset, read_log
 from tests.support.messages import Message
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream, wait_until
 from tests.support.proxy import Call, Proxy
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 
 GZIP_MAGIC = b"\x1f\x8b\x08"
 # A backup stores the name of its machine.

@@ -17,7 +17,8 @@ ExitCode ExitCodeOf(const absl::Status& status) {
 }
 
 absl::Status WithExitCode(absl::Status status, ExitCode code) {
-  if (!status.ok()) status.SetPayload(kExitCodePayload, absl::Cord(absl::string_view(absl::StrCat(static_cast<int>(code)))));
+  if (!status.ok())
+    status.SetPayload(kExitCodePayload, absl::Cord(absl::string_view(absl::StrCat(static_cast<int>(code)))));
   return status;
 }
 

@@ -19,9 +19,9 @@ from bench.compare.comparison import build_program, note
 from bench.compare.copies import add_common_arguments, franz_go
 from bench.compare.large import cores, groups, lines, sizes, starts, steady, stores
 from bench.compare.large.testbed import Testbed
+from tests.support.delay_line import delay_line, what_is_missing
 from tests.system.kafka.kafka_cluster import kafka_script
 from tests.system.kafka.mirror_maker import mirror_maker_classpath
-from tests.support.delay_line import delay_line, what_is_missing
 
 CASES = {case.__name__: case for case in (
     steady.steady, groups.groups, groups.wide, groups.lagging, groups.transactions, starts.link, starts.resume, starts.rebalance,

@@ -17,10 +17,10 @@ from bench.compare.large.cluster import PATIENCE_SECONDS, Cluster, Partition
 from bench.compare.large.job import Cost, Job
 from bench.compare.large.records import Stored, store
 from bench.compare.warm_mirror_maker import LASTING_COMPILERS
-from tests.system.kafka.harness import write_config
 from tests.support.delay_line import DelayLine
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program, wait_until
+from tests.system.kafka.harness import write_config
 
 SOURCE_HOST, TARGET_HOST = 2, 3  # on the delay line
 ROUND_TRIP_MS = 80

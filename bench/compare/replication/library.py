@@ -12,9 +12,9 @@ from bench.compare.copies import running
 from bench.compare.replication.cluster import Cluster, LeftOut, Node, Placement
 from bench.compare.replication.loads import Topic
 from bench.compare.replication.starters import OWN_SESSION
-from tests.system.kafka.go_cluster import BROKERS, GoCluster
 from tests.support.kafka_wire import array, int16, int32
 from tests.support.program_runs import Slipstream, program
+from tests.system.kafka.go_cluster import BROKERS, GoCluster
 
 PARTITIONS_MAX = 1000  # of a topic of the example
 

@@ -9,10 +9,10 @@ from bench.compare.brokers import LOCAL
 from bench.compare.copies import running
 from bench.compare.replication.cluster import Cluster, Node, TlsListener
 from bench.compare.warm_mirror_maker import LASTING_COMPILERS
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.support.ports import free_port_range
 from tests.support.program_runs import Lead, Slipstream, make_certificates, program
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 
 LOG_SETTINGS = {"log.retention.check.interval.ms": "5000", "log.segment.delete.delay.ms": "0"}
 LONG_SESSIONS = {"broker.session.timeout.ms": "60000"}  # so that load cannot get a broker fenced

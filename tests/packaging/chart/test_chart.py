@@ -7,13 +7,13 @@ import shutil
 import textwrap
 import urllib.request
 
-from tests.tools.backup import s3_server
-from tests.system.kafka.harness import KafkaTestCase
 from tests.packaging.chart.control_plane import ControlPlane
 from tests.packaging.chart.pod_root import make_root, write_volumes
 from tests.support.ports import free_port_range
 from tests.support.probes import probe
 from tests.support.program_runs import EXIT_DONE, make_certificates, wait_until
+from tests.system.kafka.harness import KafkaTestCase
+from tests.tools.backup import s3_server
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"

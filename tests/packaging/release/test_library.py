@@ -8,9 +8,9 @@ import subprocess
 import sys
 import tempfile
 
-from tests.system.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
 from tests.packaging.release.bare_root import BUILD, GLIBC, TESTS, add_glibc, entering, output_of, put, released
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, make_certificates
+from tests.system.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGES = ("slipstream", "slipstream-static")  # of pkg-config

@@ -4,12 +4,12 @@ import pathlib
 import re
 import tempfile
 
-from tests.tools.backup.faulty_proxy import FaultyProxy
-from tests.tools.backup.s3_server import S3Server
-from tests.system.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
 from tests.packaging.release.bare_root import BUILD, PROCESSORS, TESTS, BareRoot, output_of, put
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE
+from tests.system.kafka.login_cluster import SECRET, TOPIC, LoginTestCase
+from tests.tools.backup.faulty_proxy import FaultyProxy
+from tests.tools.backup.s3_server import S3Server
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 CAS_OF_RHEL = "/etc/pki/tls/certs/ca-bundle.crt"

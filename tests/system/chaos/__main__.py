@@ -7,9 +7,9 @@ import shutil
 import sys
 import tempfile
 
-from tests.system.chaos.seeds import Options, play
 from tests.support.clean_end import end_cleanly_on_signals
 from tests.support.program_runs import program
+from tests.system.chaos.seeds import Options, play
 
 
 def main() -> None:

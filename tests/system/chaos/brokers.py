@@ -5,14 +5,6 @@ import pathlib
 import threading
 from collections.abc import Iterable, Iterator
 
-from tests.system.chaos.services import Service
-from tests.system.chaos.watch import Watch
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import PROXY_HOST, SHORT_LIVED_JVM, KafkaCluster
-from tests.system.kafka.ledger import Ledger
-from tests.system.sabotage import reader
-from tests.system.sabotage.sites import BROKER_SETTINGS
-from tests.system.situations.clusters import Workspace
 from tests.support import messages
 from tests.support.api_keys import METADATA
 from tests.support.exchange import errors_in
@@ -21,6 +13,14 @@ from tests.support.messages import TEXT, Codec, Message
 from tests.support.ports import free_port_range
 from tests.support.retrying_client import Refused, RetryingClient
 from tests.support.tcp_proxy import TcpProxy
+from tests.system.chaos.services import Service
+from tests.system.chaos.watch import Watch
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import PROXY_HOST, SHORT_LIVED_JVM, KafkaCluster
+from tests.system.kafka.ledger import Ledger
+from tests.system.sabotage import reader
+from tests.system.sabotage.sites import BROKER_SETTINGS
+from tests.system.situations.clusters import Workspace
 
 BROKERS, ADDED_BROKER, LINK_BROKER = (1, 2, 3), 4, 100
 REPLICAS = len(BROKERS)

@@ -8,6 +8,7 @@ import re
 import time
 from collections.abc import Callable, Iterator
 
+from tests.support.program_runs import EXIT_DIVERGENCE, Slipstream
 from tests.system.chaos import faults, judge
 from tests.system.chaos.brokers import ADDED_BROKER, BROKERS, REPLICAS, Cluster
 from tests.system.chaos.links import Link
@@ -21,7 +22,6 @@ from tests.system.sabotage.jobs import has_flag
 from tests.system.sabotage.reader import Contents
 from tests.system.sabotage.workload import DAY_MS
 from tests.system.situations.clusters import Workspace
-from tests.support.program_runs import EXIT_DIVERGENCE, Slipstream
 
 MIRRORED, RESTORED = "mirrored.", "restored."  # prefixes in west, where the link's copies have their own names
 KILLS_KAFKA_FROM_SECONDS = 60  # of faults

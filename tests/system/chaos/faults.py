@@ -10,12 +10,12 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from tests.tools.backup.faulty_proxy import FAULTS as STORE_FAULTS
+from tests.support.tcp_proxy import TcpProxy
 from tests.system.chaos.brokers import BROKERS, LINK_BROKER, Cluster
 from tests.system.chaos.services import Service
 from tests.system.chaos.store import Store
 from tests.system.chaos.watch import PASSING, Watch
-from tests.support.tcp_proxy import TcpProxy
+from tests.tools.backup.faulty_proxy import FAULTS as STORE_FAULTS
 
 STOPS = {"killed": signal.SIGKILL, "stopped": signal.SIGTERM}
 lasting = contextlib.contextmanager

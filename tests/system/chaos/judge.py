@@ -8,12 +8,12 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Protocol
 
+from tests.support.client import LATEST
+from tests.support.messages import Message
 from tests.system.chaos.brokers import LINK_BROKER, REPLICAS, Cluster
 from tests.system.chaos.writers import Writer, kind_of
 from tests.system.sabotage import reader
 from tests.system.sabotage.reader import Contents, Record, Topic
-from tests.support.client import LATEST
-from tests.support.messages import Message
 
 LOSES_RECORDS = ("users", "aging", "fleeting")  # kinds of topics. All others keep each record
 SETTINGS = ("cleanup.policy", "retention.ms", "retention.bytes", "max.message.bytes", "segment.ms", "min.insync.replicas")

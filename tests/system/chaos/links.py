@@ -6,6 +6,8 @@ import random
 import re
 from collections.abc import Iterable, Iterator
 
+from tests.support.client import LATEST
+from tests.support.program_runs import Slipstream
 from tests.system.chaos import faults, judge
 from tests.system.chaos.brokers import BROKERS, LINK_BROKER, REPLICAS, Cluster
 from tests.system.chaos.services import Service
@@ -14,8 +16,6 @@ from tests.system.chaos.watch import Watch
 from tests.system.chaos.writers import Applications, kind_of
 from tests.system.sabotage.reader import Contents, last_values
 from tests.system.situations.clusters import Workspace
-from tests.support.client import LATEST
-from tests.support.program_runs import Slipstream
 
 NO_EXCUSE = re.compile(r"(?!)")
 ABSENCE_SHARE = 0.5  # of the runs of `promote`

@@ -10,6 +10,12 @@ import sys
 import time
 from collections.abc import Iterator
 
+from tests.support.api_keys import INIT_PRODUCER_ID
+from tests.support.kafka_wire import int16, int32
+from tests.support.messages import Message
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream
+from tests.support.record_batches import encode_batch
+from tests.support.retrying_client import RetryingClient
 from tests.system.chaos import judge
 from tests.system.chaos.brokers import JAVA_OPTIONS, LINK_BROKER, REPLICAS
 from tests.system.chaos.watch import Watch
@@ -19,12 +25,6 @@ from tests.system.kafka.ledger import Ledger
 from tests.system.sabotage import reader
 from tests.system.sabotage.reader import OFFSETS_TOPIC, Contents, Topic
 from tests.system.situations.clusters import PATIENCE_SECONDS
-from tests.support.api_keys import INIT_PRODUCER_ID
-from tests.support.kafka_wire import int16, int32
-from tests.support.messages import Message
-from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream
-from tests.support.record_batches import encode_batch
-from tests.support.retrying_client import RetryingClient
 
 BROKERS = (2, 3, 4)  # 1 is the controller
 PARTITIONS = 3  # so each broker is the first replica of one

@@ -11,10 +11,10 @@ import threading
 import urllib.request
 from collections.abc import Iterator
 
-from tests.system.chaos.watch import Broken, Over, Watch
-from tests.system.situations.clusters import Workspace
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, Slipstream
+from tests.system.chaos.watch import Broken, Over, Watch
+from tests.system.situations.clusters import Workspace
 
 # No fault of this run loses a record, or needs an operator. So these are never true.
 FALSE_TROUBLES = {"damaged-records", "diverged", "failed", "gap", "incomplete", "keeps-less", "log-offline", "missed-tombstones",

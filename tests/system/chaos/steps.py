@@ -6,11 +6,11 @@ import random
 import signal
 from collections.abc import Callable, Sequence
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, Slipstream
 from tests.system.chaos.faults import Fault, deal, draw_seconds
 from tests.system.chaos.watch import Broken, Watch
 from tests.system.sabotage.jobs import has_gate
 from tests.system.situations.clusters import Workspace
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, Slipstream
 
 FAILURES = (EXIT_RUNTIME, EXIT_CANNOT_START, EXIT_DIVERGENCE)  # which a fault may cause
 

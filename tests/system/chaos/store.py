@@ -10,14 +10,14 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import cast
 
-from tests.tools.backup.faulty_proxy import FaultyProxy
-from tests.tools.backup.s3_server import S3Server
+from tests.support import sealed_backup
 from tests.system.chaos.watch import Broken
 from tests.system.sabotage import reader
 from tests.system.sabotage.jobs import has_flag
 from tests.system.sabotage.object_store import ObjectRequest, ObjectStore
 from tests.system.situations.clusters import Workspace
-from tests.support import sealed_backup
+from tests.tools.backup.faulty_proxy import FaultyProxy
+from tests.tools.backup.s3_server import S3Server
 
 
 def encrypts(seed: int) -> bool:

@@ -1,9 +1,9 @@
 """One short seed. `run` plays long ones."""
 
 
+from tests.support.program_runs import ProgramTestCase
 from tests.system.chaos.seeds import Options, play
 from tests.system.situations.clusters import PATIENCE_SECONDS
-from tests.support.program_runs import ProgramTestCase
 
 SEED, SECONDS = 326, 40  # it kills each job and a broker of each cluster, and has brokers down during promote
 

@@ -9,13 +9,13 @@ import threading
 import time
 from collections.abc import Iterable, Iterator
 
+from tests.support.client import LATEST
+from tests.support.record_batches import GZIP, encode_batch
+from tests.support.retrying_client import Transaction
 from tests.system.chaos.brokers import BROKERS, Cluster, DirectClient
 from tests.system.chaos.watch import PASSING, Watch
 from tests.system.sabotage.reader import Record
 from tests.system.sabotage.workload import DAY_MS, HOUR_MS
-from tests.support.client import LATEST
-from tests.support.record_batches import GZIP, encode_batch
-from tests.support.retrying_client import Transaction
 
 AGING_DAYS = 9  # the age of the oldest record
 USUAL = {"cleanup.policy": "delete", "retention.ms": 30 * DAY_MS, "max.message.bytes": 1_000_000, "segment.ms": HOUR_MS, "min.insync.replicas": 2}

@@ -8,8 +8,8 @@ import os
 import pathlib
 import random
 
-from tests.system.disk.harness import DiskTestCase
 from tests.support.program_runs import EXIT_DONE, program
+from tests.system.disk.harness import DiskTestCase
 
 CUTS = 6
 

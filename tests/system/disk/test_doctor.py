@@ -2,8 +2,8 @@
 
 import shutil
 
-from tests.system.disk.harness import WITHOUT_IO_URING, DiskTestCase
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
+from tests.system.disk.harness import WITHOUT_IO_URING, DiskTestCase
 
 
 class DoctorTest(DiskTestCase):

@@ -2,8 +2,8 @@
 
 import shutil
 
-from tests.system.disk.harness import DiskTestCase
 from tests.support.program_runs import EXIT_DONE
+from tests.system.disk.harness import DiskTestCase
 
 
 class DurableCopyTest(DiskTestCase):

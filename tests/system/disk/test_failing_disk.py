@@ -4,10 +4,10 @@ import os
 import shutil
 import signal
 
-from tests.system.disk.harness import CLEAN_MARK, RECOVERY_POINTS, DiskTestCase, read_checkpoint
 from tests.support.disks import ThinDisk
 from tests.support.log_files import copied_end_offsets
 from tests.support.program_runs import program, wait_until
+from tests.system.disk.harness import CLEAN_MARK, RECOVERY_POINTS, DiskTestCase, read_checkpoint
 
 THIN = {"kind": ThinDisk, "megabytes_there": 20}  # fsync fails once or twice, then says that all is well
 

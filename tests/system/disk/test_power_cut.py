@@ -6,8 +6,8 @@ When the power goes is drawn from a seed, counted in records claimed, so that a 
 
 import random
 
-from tests.system.disk.harness import HIGH_WATERMARKS, LARGE_STEPS, RECOVERY_POINTS, DiskTestCase, read_checkpoint
 from tests.support.log_files import copied_end_offsets
+from tests.system.disk.harness import HIGH_WATERMARKS, LARGE_STEPS, RECOVERY_POINTS, DiskTestCase, read_checkpoint
 
 CUTS = 4
 

@@ -8,10 +8,10 @@ import shlex
 import sys
 import tempfile
 
-from tests.system.guides.pages import lines_missing, steps_of
 from tests.support.notify_socket import NotifySocket
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, ROOT, program, wait_until
+from tests.system.guides.pages import lines_missing, steps_of
 
 # HOST:PORT unless it is a time such as 15:57, a URL's host, or a path.
 PLACES = r"""(?P<address>\b(?!\d\d:\d\d\b)[\w.-]+:\d{2,5}\b|(?:(?<=http://)|(?<=https://))[\w.-]+)|(?<=[ ='">])(?P<path>/[\w/.-]+)"""

@@ -2,10 +2,10 @@
 
 import re
 
-from tests.tools.backup.archive_store import ArchiveStore
-from tests.system.guides.runner import Machine
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DIVERGENCE, EXIT_RUNTIME, ProgramTestCase, wait_until
 from tests.support.registries import Srfake, avro
+from tests.system.guides.runner import Machine
+from tests.tools.backup.archive_store import ArchiveStore
 
 UNCOPIED = "late", "later"
 LINK = "needs Kafka, see tests/system/kafka/test_link_guides.py"

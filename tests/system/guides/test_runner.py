@@ -1,8 +1,8 @@
 """The runner fails if a page is wrong."""
 
+from tests.support.program_runs import ProgramTestCase
 from tests.system.guides.pages import Step, lines_missing, steps_in
 from tests.system.guides.runner import Machine, Reader
-from tests.support.program_runs import ProgramTestCase
 
 
 class RunnerTest(ProgramTestCase):

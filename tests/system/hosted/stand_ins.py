@@ -9,7 +9,6 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from tests.system.hosted.services import NO_CODEC, WARPSTREAM, Service
 from tests.support.api_keys import (
     ALTER_CONFIGS,
     CREATE_TOPICS,
@@ -26,6 +25,7 @@ from tests.support.letter_logs import split
 from tests.support.messages import Message, partitions_of
 from tests.support.proxy import Call, Proxy, Rules
 from tests.support.troubles import POLICY_VIOLATION, change_partitions, check_logins, rebuild_batches, refuse, refuse_writes
+from tests.system.hosted.services import NO_CODEC, WARPSTREAM, Service
 
 INVALID_CONFIG, INVALID_REQUEST, UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_COMPRESSION_TYPE = 40, 42, 43, 76
 GROUP_ID_NOT_FOUND, THROTTLING_QUOTA_EXCEEDED = 69, 89

@@ -2,10 +2,10 @@
 
 from typing import NamedTuple
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 from tests.system.hosted.moves import MoveTestCase
 from tests.system.hosted.services import DAY, SERVICES
 from tests.system.hosted.stand_ins import StandIn
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 
 
 class Topic(NamedTuple):

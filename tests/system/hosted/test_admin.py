@@ -1,9 +1,9 @@
 """Admin requests to targets with quotas, limits and other habits than Kafka's."""
 
-from tests.system.hosted.moves import MoveTestCase
-from tests.system.hosted.stand_ins import MutationQuota, act_as_kfake, act_as_tansu
 from tests.support.api_keys import CREATE_PARTITIONS, OFFSET_FETCH
 from tests.support.program_runs import EXIT_DONE
+from tests.system.hosted.moves import MoveTestCase
+from tests.system.hosted.stand_ins import MutationQuota, act_as_kfake, act_as_tansu
 
 
 class GroupsTest(MoveTestCase):

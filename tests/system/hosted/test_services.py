@@ -4,12 +4,12 @@ logins and rebuilt batches, for all commands that read."""
 import signal
 from dataclasses import replace
 
+from tests.support.api_keys import ALTER_CONFIGS
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 from tests.system.hosted.moves import MoveTestCase
 from tests.system.hosted.services import CONFLUENT_CLOUD, EVENT_HUBS, EVENT_HUBS_PREMIUM, GZIP, MSK_SERVERLESS, NO_CODEC, REDPANDA, WARPSTREAM
 from tests.system.hosted.stand_ins import StandIn, act_as_msk, act_as_warpstream_source
 from tests.system.situations.clusters import produce
-from tests.support.api_keys import ALTER_CONFIGS
-from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 
 NINETY_DAYS, CENTURY = "7776000000", "3153600000000"
 LINES = [f"{number:>1000}" for number in range(3000)]

@@ -1,8 +1,8 @@
 """Token endpoints that differ from the usual ones. All commands log in by the same code."""
 
+from tests.support.program_runs import EXIT_DONE, EXIT_USAGE
 from tests.system.hosted.moves import MoveTestCase
 from tests.system.hosted.stand_ins import token_server
-from tests.support.program_runs import EXIT_DONE, EXIT_USAGE
 
 
 class TokenServerTest(MoveTestCase):

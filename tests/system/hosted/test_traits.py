@@ -3,12 +3,12 @@
 import threading
 import time
 
-from tests.system.hosted.moves import MoveTestCase
-from tests.system.hosted.services import CONFLUENT_CLOUD, Service
-from tests.system.hosted.stand_ins import StandIn
 from tests.support.api_keys import CREATE_TOPICS, DESCRIBE_CONFIGS, PRODUCE
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 from tests.support.troubles import UNKNOWN_TOPIC
+from tests.system.hosted.moves import MoveTestCase
+from tests.system.hosted.services import CONFLUENT_CLOUD, Service
+from tests.system.hosted.stand_ins import StandIn
 
 
 class HiddenProducersTest(MoveTestCase):

@@ -2,9 +2,9 @@
 
 import copy
 
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, Driver, fetched_jars
 from tests.support.ports import free_port_range
 from tests.support.program_runs import wait_until
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, Driver, fetched_jars
 
 VERSION = "4.3.1"  # a release that has connect-file on Maven Central
 PATIENCE_SECONDS = 180

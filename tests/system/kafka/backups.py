@@ -4,11 +4,11 @@ import json
 import shutil
 import struct
 
-from tests.tools.backup.s3_server import S3Server
-from tests.system.kafka.harness import KafkaTestCase
-from tests.system.kafka.kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
 from tests.support.log_files import batches, read_log
 from tests.support.program_runs import EXIT_DONE
+from tests.system.kafka.harness import KafkaTestCase
+from tests.system.kafka.kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
+from tests.tools.backup.s3_server import S3Server
 
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 CODECS = ("gzip", "snappy", "lz4", "zstd")

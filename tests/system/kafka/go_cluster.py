@@ -5,9 +5,9 @@ import os
 import shutil
 import subprocess
 
-from tests.system.kafka.ledger import Ledger
 from tests.support.ports import free_port_range
 from tests.support.program_runs import ROOT, program, wait_until
+from tests.system.kafka.ledger import Ledger
 
 BROKERS = (1, 2, 3)
 

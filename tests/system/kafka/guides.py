@@ -3,9 +3,9 @@
 import re
 import shlex
 
+from tests.support.program_runs import program
 from tests.system.guides.pages import steps_of
 from tests.system.kafka.kafka_cluster import KAFKA
-from tests.support.program_runs import program
 
 # The programs that a guide may call, and how they are run here.
 PROGRAMS = {

@@ -2,14 +2,14 @@
 
 import pathlib
 
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from tests.system.kafka.shared_clusters import SharedCluster
 from tests.support.log_files import position_of_batch, read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import (
     EXIT_DONE,
     ProgramTestCase,
 )
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.system.kafka.shared_clusters import SharedCluster
 
 # A broker can register again only after its last session has expired, even if it stopped cleanly. Tests that restart brokers wait for that.
 USUAL_SESSIONS = "broker.session.timeout.ms=6000"  # as scripts/kafka sets it

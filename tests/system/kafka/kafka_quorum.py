@@ -4,9 +4,9 @@ import pathlib
 import re
 import subprocess
 
-from tests.system.kafka.kafka_cluster import java_command, kafka_script
 from tests.support.ports import free_port_range
 from tests.support.program_runs import wait_until
+from tests.system.kafka.kafka_cluster import java_command, kafka_script
 
 CLUSTER_ID = "c2xpcHN0cmVhbS1xdW9ydQ"
 

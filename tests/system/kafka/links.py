@@ -4,13 +4,13 @@ import json
 import subprocess
 import urllib.request
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.joins import AUTHORIZER, MANY_SNAPSHOTS
-from tests.system.kafka.mirrors import MirrorTestCase
 from tests.support.client import Client
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DONE, program, wait_until
 from tests.support.record_batches import encode_batch
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.joins import AUTHORIZER, MANY_SNAPSHOTS
+from tests.system.kafka.mirrors import MirrorTestCase
 
 OURS = 3
 RIGHTS = {"authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS"}

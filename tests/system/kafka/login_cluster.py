@@ -3,9 +3,9 @@
 import os
 import time
 
+from tests.support.program_runs import EXIT_DONE, make_certificates
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.login_servers import KerberosRealm, OidcServer
-from tests.support.program_runs import EXIT_DONE, make_certificates
 
 TOPIC = "secured"
 SECRET = "canary-of-the-client"

@@ -7,12 +7,12 @@ import itertools
 import sys
 import time
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ROOT, ProgramTestCase, wait_until
 from tests.system.kafka.guides import files_of, with_places
 from tests.system.kafka.harness import LONG_SESSIONS
 from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.system.kafka.lasting_clients import LIBRARIES, HostName, LastingClients, installed_libraries
-from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_DONE, ROOT, ProgramTestCase, wait_until
 
 NAME, EAST, WEST = "kafka.test", "127.0.0.2", "127.0.0.3"
 PATIENCE_SECONDS = 180

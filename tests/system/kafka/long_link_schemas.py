@@ -2,9 +2,9 @@
 
 import contextlib
 
-from tests.system.kafka.links import TopicsTestCase
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
 from tests.support.registries import Srfake, avro
+from tests.system.kafka.links import TopicsTestCase
 
 
 class LinkSchemasTest(TopicsTestCase):

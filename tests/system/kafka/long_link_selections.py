@@ -2,10 +2,10 @@
 
 import re
 
-from tests.system.kafka.links import TopicsTestCase
 from tests.support.client import Client
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.spellings import CANARY, NAMES, ONLY_FOR_TOPICS, SPELLINGS, WARNINGS
+from tests.system.kafka.links import TopicsTestCase
 
 
 class LinkSelectionsTest(TopicsTestCase):

@@ -6,14 +6,14 @@ SLIPSTREAM_MANY_TOPICS gives another number.
 import contextlib
 import os
 
-from tests.system.kafka.harness import LONG_SESSIONS, write_config
-from tests.system.kafka.kafka_cluster import KafkaCluster
-from tests.system.kafka.links import OURS
 from tests.support.api_keys import CREATE_TOPICS
 from tests.support.client import Client, KafkaError
 from tests.support.kafka_wire import array, int8, int16, int32, string
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
 from tests.support.retrying_client import RetryingClient
+from tests.system.kafka.harness import LONG_SESSIONS, write_config
+from tests.system.kafka.kafka_cluster import KafkaCluster
+from tests.system.kafka.links import OURS
 
 TOPICS = [f"shop-{number}-".ljust(240, "x") for number in range(int(os.environ.get("SLIPSTREAM_MANY_TOPICS", "10000")))]
 CREATED_AT_ONCE = 100

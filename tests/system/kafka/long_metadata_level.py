@@ -1,13 +1,13 @@
 """`join` and a link in a cluster with metadata.version 4.5-IV0, which Kafka 4.4 has as an unstable level: scripts/test --long level."""
 
-from tests.system.kafka.harness import LONG_SESSIONS
-from tests.system.kafka.joins import MANY_SNAPSHOTS, listener_port
-from tests.system.kafka.kafka_cluster import KafkaCluster, kafka_script
-from tests.system.kafka.links import OURS, TopicsTestCase
 from tests.support.api_keys import INCREMENTAL_ALTER_CONFIGS
 from tests.support.client import Client
 from tests.support.kafka_wire import array, int8, string
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.harness import LONG_SESSIONS
+from tests.system.kafka.joins import MANY_SNAPSHOTS, listener_port
+from tests.system.kafka.kafka_cluster import KafkaCluster, kafka_script
+from tests.system.kafka.links import OURS, TopicsTestCase
 
 KAFKA_VERSION, LEVEL = "4.4.0", 34
 GROUP = 32  # what has settings

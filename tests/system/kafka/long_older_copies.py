@@ -6,12 +6,12 @@ SLIPSTREAM_OLDER names the program of that commit.
 import os
 from unittest import mock
 
-from tests.system.kafka.links import TopicsTestCase
-from tests.tools.restore.appends import AppendTestCase, old
 from tests.support.client import Client
 from tests.support.leader_backups import DAMAGES, RestoreTestCase, numbered
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
+from tests.system.kafka.links import TopicsTestCase
+from tests.tools.restore.appends import AppendTestCase, old
 
 OLDER = os.environ["SLIPSTREAM_OLDER"]
 PARTITIONS = [(topic, partition) for topic in ("parcels", "users") for partition in range(2)]

@@ -2,10 +2,10 @@
 
 import itertools
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.support.ports import free_port_range
 from tests.support.slow_parts import BACKLOG, HTTP, SLOW_RATE, THROTTLE, SlowCopyTestCase, SlowPartTestCase, slow_disk
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 
 
 class LogDirTest(SlowCopyTestCase):

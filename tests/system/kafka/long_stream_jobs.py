@@ -7,14 +7,14 @@ import shutil
 import urllib.error
 import urllib.request
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 from tests.system.kafka.applications import PATIENCE_SECONDS, Applications
 from tests.system.kafka.guides import commands_of, files_of, shell_line, with_places
 from tests.system.kafka.harness import LONG_SESSIONS
 from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.system.kafka.moves import TRANSLATE, TWO_PARTITIONS, numbers, values, wait
 from tests.system.kafka.stream_jobs import Flink, Spark
-from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 
 MIRROR, COPY_CHECKPOINT, TRANSLATE_CHECKPOINT, REMOVE_CHECKSUM, TRANSLATE_TEXT, TRANSLATE_WITHOUT_SOURCE = commands_of("move-flink-and-spark.md")
 

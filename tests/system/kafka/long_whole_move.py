@@ -6,13 +6,13 @@ import json
 import re
 import shlex
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, wait_until
+from tests.support.registries import Srfake, avro, clients_python
 from tests.system.kafka.guides import commands_of, files_of, shell_line, with_places
 from tests.system.kafka.harness import LONG_SESSIONS
 from tests.system.kafka.kafka_cluster import HERE, SHORT_LIVED_JVM, KafkaCluster, java_command, kafka_script
 from tests.system.kafka.links import RIGHTS
-from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase, wait_until
-from tests.support.registries import Srfake, avro, clients_python
 
 GUIDE = "migrate-a-cluster.md"
 LINK_FILE, MIRROR_FILE = files_of(GUIDE)

@@ -4,8 +4,8 @@ import json
 import pathlib
 import subprocess
 
-from tests.system.kafka.kafka_cluster import fetched_jars, kafka_script
 from tests.support.program_runs import ROOT
+from tests.system.kafka.kafka_cluster import fetched_jars, kafka_script
 
 HERE = pathlib.Path(__file__).resolve().parent
 VERSION = "4.3.2"

@@ -1,9 +1,9 @@
 """What the tests of `mirror` share: two real clusters, and a comparison of their records."""
 
 
+from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import kafka_script
-from tests.support.program_runs import EXIT_DONE, wait_until
 
 
 class MirrorTestCase(KafkaTestCase):

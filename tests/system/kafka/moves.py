@@ -1,9 +1,9 @@
 """What the tests that move applications share: the commands of the guides, and numbered records."""
 
 
+from tests.support.program_runs import wait_until
 from tests.system.kafka.applications import PATIENCE_SECONDS
 from tests.system.kafka.guides import commands_of
-from tests.support.program_runs import wait_until
 
 # A guide with one more command fails here, until a test runs that too.
 (DOCTOR, MIRROR, MIRROR_THE_REST, VERIFY,

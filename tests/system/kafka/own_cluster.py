@@ -1,11 +1,11 @@
 """A test case with a cluster of three brokers of ours."""
 
 
-from tests.system.kafka.kafka_cluster import Driver
-from tests.system.kafka.random_faults import fault_seconds
 from tests.support.client import Client
 from tests.support.ports import free_port_range
 from tests.support.program_runs import ProgramTestCase, wait_until
+from tests.system.kafka.kafka_cluster import Driver
+from tests.system.kafka.random_faults import fault_seconds
 
 ALL = {1, 2, 3}
 

@@ -8,8 +8,8 @@ import signal
 import sys
 import tempfile
 
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support import clean_end
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 _idle = {}  # by their settings
 

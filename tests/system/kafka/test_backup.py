@@ -4,11 +4,11 @@ import datetime
 import re
 import shutil
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 from tests.system.kafka.backups import CODECS, LARGE, OF_BROKERS, S3BackupTestCase
 from tests.system.kafka.dump_log import dump_log_complaints
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.kafka_cluster import KAFKA, Driver, KafkaCluster
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 
 LOCATION = "s3://backups/east"
 GROUPS = ("readers", "grüne-leser")

@@ -10,9 +10,9 @@ import random
 import shutil
 import zlib
 
-from tests.system.kafka.backups import CONTROL, BackupTestCase, committed_values
 from tests.support.log_files import base_offset, batches, read_log
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, wait_until
+from tests.system.kafka.backups import CONTROL, BackupTestCase, committed_values
 
 DAMAGES = int(os.environ.get("SLIPSTREAM_DAMAGES", 40))
 PARTITIONS = ("plain-0", "plain-1", "compacted-0", "transactions-0", "transactions-1")

@@ -2,9 +2,9 @@
 
 import json
 
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import copied_end_offsets
 from tests.support.program_runs import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, wait_until
+from tests.system.kafka.harness import KafkaTestCase
 
 
 class BackupRightsTest(KafkaTestCase):

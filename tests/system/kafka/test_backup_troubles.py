@@ -5,10 +5,10 @@ import re
 import time
 from datetime import datetime
 
-from tests.tools.backup.faulty_proxy import FaultyProxy
-from tests.system.kafka.backups import S3BackupTestCase, with_environment
 from tests.support.log_files import copied_end_offsets, read_log
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP, wait_until
+from tests.system.kafka.backups import S3BackupTestCase, with_environment
+from tests.tools.backup.faulty_proxy import FaultyProxy
 
 
 class BackupTroublesTest(S3BackupTestCase):

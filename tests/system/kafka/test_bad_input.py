@@ -6,12 +6,12 @@ import socket
 import subprocess
 import threading
 
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.disks import Disk, what_is_missing
 from tests.support.log_files import directory_bytes
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
 from tests.support.tcp_proxy import TcpProxy
+from tests.system.kafka.harness import KafkaTestCase
 
 IMPATIENT = ("--property", "bootstrap.timeout.ms=1500")  # long enough for the warning after 1 s
 

@@ -2,10 +2,10 @@
 
 import re
 
+from tests.support.program_runs import wait_until
 from tests.system.kafka.broker_files import CLEAN_MARK, aborted, assert_same_producers, entries, newest_snapshot, producers, replace_partitions
 from tests.system.kafka.dump_log import dump_log_complaints
 from tests.system.kafka.harness import KafkaTestCase
-from tests.support.program_runs import wait_until
 
 TOPICS = {"b-plain": 3, "b-idempotent": 2, "b-transactions": 2, "b-rolled": 2, "b-trimmed": 1, "b-empty": 1}
 # What a broker says of a log that it does not take as it is.

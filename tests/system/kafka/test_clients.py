@@ -4,9 +4,9 @@ import os
 import pathlib
 import subprocess
 
-from tests.system.kafka.kafka_cluster import KAFKA
 from tests.support.log_files import batches, read_log
 from tests.support.program_runs import ProgramTestCase, wait_until
+from tests.system.kafka.kafka_cluster import KAFKA
 
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # by their number in a batch

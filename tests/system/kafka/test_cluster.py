@@ -4,12 +4,12 @@ import json
 import signal
 import time
 
-from tests.system.kafka.kafka_cluster import kafka_script
-from tests.system.kafka.own_cluster import ALL, OwnClusterTestCase
-from tests.system.kafka.random_faults import fault_chance
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, ProgramTestCase, wait_until
+from tests.system.kafka.kafka_cluster import kafka_script
+from tests.system.kafka.own_cluster import ALL, OwnClusterTestCase
+from tests.system.kafka.random_faults import fault_chance
 
 
 class ClusterTest(OwnClusterTestCase):

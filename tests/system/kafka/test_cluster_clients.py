@@ -10,13 +10,13 @@ import subprocess
 import threading
 import time
 
-from tests.system.kafka.kafka_cluster import KAFKA
-from tests.system.kafka.own_cluster import ALL, OwnClusterTestCase
-from tests.system.kafka.random_faults import fault_chance
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE
 from tests.support.tcp_proxy import TcpProxy
+from tests.system.kafka.kafka_cluster import KAFKA
+from tests.system.kafka.own_cluster import ALL, OwnClusterTestCase
+from tests.system.kafka.random_faults import fault_chance
 
 PATIENT = {"delivery.timeout.ms": 300000, "request.timeout.ms": 5000, "max.block.ms": 300000, "acks": "all", "enable.idempotence": "true"}
 

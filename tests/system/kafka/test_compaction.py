@@ -3,10 +3,10 @@
 import re
 import subprocess
 
-from tests.system.kafka.dump_log import dump_log_complaints
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import directory_bytes
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.dump_log import dump_log_complaints
+from tests.system.kafka.harness import KafkaTestCase
 
 SEGMENT = ("--property", "segment.bytes=65536")
 COMPACT = (*SEGMENT, "--property", "cleanup.policy=compact", "--property", "min.cleanable.dirty.ratio=0",

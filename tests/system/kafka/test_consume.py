@@ -3,9 +3,9 @@
 import signal
 import subprocess
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, program
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import KAFKA
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, program
 
 SECONDS = 120
 PARTS = [word for part in ("timestamp", "partition", "offset", "headers", "key") for word in ("--property", f"print.{part}=true")]

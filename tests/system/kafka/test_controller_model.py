@@ -2,9 +2,9 @@
 
 import subprocess
 
+from tests.support.program_runs import program
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from tests.support.program_runs import program
 
 
 class ControllerModelTest(KafkaTestCase):

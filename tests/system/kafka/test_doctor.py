@@ -5,9 +5,9 @@ import re
 import shlex
 from unittest import mock
 
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import kafka_script
-from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 

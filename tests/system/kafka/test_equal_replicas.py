@@ -9,8 +9,6 @@ import os
 import time
 import unittest
 
-from tests.system.kafka.harness import KafkaTestCase
-from tests.system.kafka.joins import OURS, JoinTestCase
 from tests.support.api_keys import ALTER_PARTITION_REASSIGNMENTS, ELECT_LEADERS
 from tests.support.client import EARLIEST
 from tests.support.exchange import one_partition
@@ -20,6 +18,8 @@ from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
 from tests.support.record_batches import ABORT, records_in
 from tests.support.retrying_client import RetryingClient, Transaction
+from tests.system.kafka.harness import KafkaTestCase
+from tests.system.kafka.joins import OURS, JoinTestCase
 
 DELETE_RETENTION_SECONDS = 0.5
 COMPACTED = {"cleanup.policy": "compact", "delete.retention.ms": int(DELETE_RETENTION_SECONDS * 1000), "segment.ms": 200,

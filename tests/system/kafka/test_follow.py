@@ -3,10 +3,10 @@
 import json
 import shutil
 
-from tests.system.kafka.dump_log import dump_log_complaints
-from tests.system.kafka.harness import LONG_SESSIONS, KafkaTestCase
 from tests.support.log_files import batches, read_log
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
+from tests.system.kafka.dump_log import dump_log_complaints
+from tests.system.kafka.harness import LONG_SESSIONS, KafkaTestCase
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 TOPICS = [*(f"t-{codec}" for codec in CODECS), "t-transactions", "t-single", "t-large", "t-compacted", "t-appendtime",

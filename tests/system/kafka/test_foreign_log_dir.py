@@ -4,11 +4,11 @@ a crash of the machine would do. Both get the same files; what each makes of the
 import pathlib
 import shutil
 
+from tests.support.log_files import read_log, read_swapped
+from tests.support.program_runs import EXIT_DONE
 from tests.system.kafka.broker_files import CLEAN_MARK, aborted, assert_same_producers, epochs, newest_snapshot, producers
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import Driver
-from tests.support.log_files import read_log, read_swapped
-from tests.support.program_runs import EXIT_DONE
 
 TOPICS = {"f-plain": 2, "f-idempotent": 2, "f-transactions": 2, "f-rolled": 1, "f-trimmed": 1, "f-compacted": 1, "f-empty": 1}
 COMPACTED = "f-compacted-0"

@@ -3,10 +3,10 @@
 import re
 import shutil
 
-from tests.system.kafka.broker_files import replace_partitions
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import base_offset, read_log
 from tests.support.program_runs import EXIT_DONE, EXIT_GAP
+from tests.system.kafka.broker_files import replace_partitions
+from tests.system.kafka.harness import KafkaTestCase
 
 
 class GapTest(KafkaTestCase):

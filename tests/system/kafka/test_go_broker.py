@@ -6,16 +6,16 @@ import signal
 import subprocess
 import time
 
-from tests.system.kafka.go_cluster import BROKERS, GoCluster, build
-from tests.system.kafka.kafka_cluster import Driver, java_command, kafka_script
-from tests.system.kafka.ledger import call, one_record
-from tests.system.kafka.random_faults import fault_chance
 from tests.support.api_keys import ADD_PARTITIONS_TO_TXN, END_TXN, FETCH, INIT_PRODUCER_ID, PRODUCE
 from tests.support.exchange import errors_in
 from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.log_files import read_log
 from tests.support.messages import partitions_of
 from tests.support.program_runs import ProgramTestCase, wait_until
+from tests.system.kafka.go_cluster import BROKERS, GoCluster, build
+from tests.system.kafka.kafka_cluster import Driver, java_command, kafka_script
+from tests.system.kafka.ledger import call, one_record
+from tests.system.kafka.random_faults import fault_chance
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOPIC, PARTITIONS = "orders", 3

@@ -3,11 +3,11 @@
 import re
 import shutil
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import wait_until
 from tests.system.guides.runner import Machine
 from tests.system.kafka.harness import LONG_SESSIONS, KafkaTestCase
 from tests.system.kafka.kafka_cluster import KAFKA, Driver, java_command, kafka_script
-from tests.support.ports import free_port_range
-from tests.support.program_runs import wait_until
 
 TOPICS = {"h-plain": 3, "h-transactions": 2, "h-trimmed": 1}
 NEW_CLUSTER = "restore-with-offsets.md", "Start a new cluster"

@@ -10,15 +10,15 @@ import struct
 import subprocess
 import time
 
+from tests.support.log_files import read_log
+from tests.support.notify_socket import NotifySocket
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, ProgramTestCase, program, wait_until
 from tests.system.kafka.broker_files import CLEAN_MARK
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.joins import AUTHORIZER, OURS, JoinTestCase, ask, listener_port, text
 from tests.system.kafka.kafka_cluster import Driver, kafka_script
 from tests.system.kafka.kafka_quorum import KafkaQuorum
 from tests.system.kafka.random_faults import fault_chance, fault_seconds
-from tests.support.log_files import read_log
-from tests.support.notify_socket import NotifySocket
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, ProgramTestCase, program, wait_until
 
 SHORT_SESSIONS = ("broker.session.timeout.ms=4000", "replica.lag.time.max.ms=4000")  # for pauses that are to outlast them
 

@@ -3,9 +3,9 @@
 import os
 import subprocess
 
+from tests.support.program_runs import EXIT_DONE, program, wait_until
 from tests.system.kafka.joins import OURS, JoinTestCase
 from tests.system.kafka.kafka_cluster import KAFKA, kafka_script
-from tests.support.program_runs import EXIT_DONE, program, wait_until
 
 TOOLS = "org.apache.kafka.tools"
 SECONDS = 120

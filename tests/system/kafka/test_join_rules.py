@@ -7,13 +7,13 @@ import struct
 import subprocess
 import time
 
-from tests.system.kafka.harness import USUAL_SESSIONS
-from tests.system.kafka.joins import AUTHORIZER, OURS, JoinTestCase, listener_port
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, kafka_script
 from tests.support.api_keys import CREATE_ACLS, FETCH, INCREMENTAL_ALTER_CONFIGS, PRODUCE
 from tests.support.kafka_wire import WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
 from tests.support.log_files import batches, read_log
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.harness import USUAL_SESSIONS
+from tests.system.kafka.joins import AUTHORIZER, OURS, JoinTestCase, listener_port
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, kafka_script
 
 HERE = pathlib.Path(__file__).resolve().parent
 KAFKAS = 1

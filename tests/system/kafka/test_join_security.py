@@ -2,11 +2,11 @@
 
 import subprocess
 
-from tests.system.kafka.joins import MANY_SNAPSHOTS, OURS, JoinTestCase, ask
-from tests.system.kafka.kafka_cluster import Driver, kafka_script
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, make_certificates, program, wait_until
+from tests.system.kafka.joins import MANY_SNAPSHOTS, OURS, JoinTestCase, ask
+from tests.system.kafka.kafka_cluster import Driver, kafka_script
 
 
 class JoinOverTlsTest(JoinTestCase):

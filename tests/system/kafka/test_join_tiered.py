@@ -1,8 +1,8 @@
 """A broker of ours leads a topic whose old records Kafka has moved to remote storage: all of them are still there afterwards."""
 
+from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.harness import KafkaTestCase, write_config
 from tests.system.kafka.tiered_storage import tiered_storage
-from tests.support.program_runs import EXIT_DONE, wait_until
 
 RECORDS = 2500  # of 1000 bytes: two segments and a part of one
 SEGMENT_BYTES = 1 << 20  # the least a topic may have

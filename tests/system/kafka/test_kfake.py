@@ -3,10 +3,10 @@
 import pathlib
 import subprocess
 
-from tests.system.kafka.harness import KafkaTestCase, write_config
-from tests.system.kafka.kafka_cluster import HERE, Driver
 from tests.support.client import Client
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
+from tests.system.kafka.harness import KafkaTestCase, write_config
+from tests.system.kafka.kafka_cluster import HERE, Driver
 
 PARTITIONS = 3
 CODECS = ("gzip", "snappy", "lz4", "zstd")

@@ -2,10 +2,10 @@
 
 import concurrent.futures
 
-from tests.system.kafka.backups import BackupTestCase
-from tests.system.kafka.links import LinkTestCase
 from tests.support.log_files import copied_end_offsets
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.backups import BackupTestCase
+from tests.system.kafka.links import LinkTestCase
 
 VICTIM = 2  # broker 1 is the controller too
 REPLICAS = [[VICTIM, 1], [1, VICTIM]]  # one partition loses its leader, and the other its follower

@@ -2,10 +2,10 @@
 
 import subprocess
 
-from tests.system.kafka.harness import KafkaTestCase
-from tests.system.kafka.kafka_cluster import Driver, kafka_script
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DONE
+from tests.system.kafka.harness import KafkaTestCase
+from tests.system.kafka.kafka_cluster import Driver, kafka_script
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 

@@ -4,9 +4,9 @@ import random
 import re
 import signal
 
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import copied_end_offsets
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.harness import KafkaTestCase
 
 KILL_SEED = 20240817
 

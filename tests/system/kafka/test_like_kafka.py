@@ -13,12 +13,12 @@ import subprocess
 import time
 import urllib.request
 
-from tests.system.kafka.harness import USUAL_SESSIONS, KafkaTestCase, write_config
-from tests.system.kafka.kafka_cluster import java_command, kafka_script, new_cluster_id
-from tests.system.kafka.ledger import Ledger
 from tests.support.disks import Disk, what_is_missing
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_RUNTIME, wait_until
+from tests.system.kafka.harness import USUAL_SESSIONS, KafkaTestCase, write_config
+from tests.system.kafka.kafka_cluster import java_command, kafka_script, new_cluster_id
+from tests.system.kafka.ledger import Ledger
 
 KINDS = ("kafka", "join")
 PATIENCE, BRIEFLY = 60, 2  # seconds: for what is to happen, and to see that something does not

@@ -6,11 +6,11 @@ import shutil
 import signal
 import subprocess
 
-from tests.system.kafka.kafka_cluster import kafka_script
-from tests.system.kafka.links import OURS, AuthorizedLinkTestCase, LinkTestCase
 from tests.support.api_keys import CREATE_PARTITIONS
 from tests.support.kafka_wire import WireClient, array, int8, int32, request, string
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, program, wait_until
+from tests.system.kafka.kafka_cluster import kafka_script
+from tests.system.kafka.links import OURS, AuthorizedLinkTestCase, LinkTestCase
 
 
 class LinkTest(AuthorizedLinkTestCase):

@@ -3,12 +3,12 @@
 import re
 import shlex
 
-from tests.system.kafka.guides import commands_of, files_of, shell_line, with_places
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.links import DAY_MS, OURS, TopicsTestCase
 from tests.support.client import Client
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.system.kafka.guides import commands_of, files_of, shell_line, with_places
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.links import DAY_MS, OURS, TopicsTestCase
 
 GUIDE = "roll-back-a-wave.md"
 PROPERTIES = files_of(GUIDE)[0]

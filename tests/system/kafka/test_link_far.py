@@ -6,11 +6,11 @@ import subprocess
 import unittest
 import urllib.request
 
-from tests.system.kafka.harness import KafkaTestCase, write_config
-from tests.system.kafka.kafka_cluster import KAFKA, kafka_script
 from tests.support.delay_line import delay_line, far_address, what_is_missing
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.harness import KafkaTestCase, write_config
+from tests.system.kafka.kafka_cluster import KAFKA, kafka_script
 
 LINK_HOST = 2
 

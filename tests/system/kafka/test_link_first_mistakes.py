@@ -3,10 +3,10 @@
 import itertools
 import socket
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from tests.support.first_mistakes import FirstMistakes
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase, wait_until
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 
 
 class LinkFirstMistakesTest(FirstMistakes, ProgramTestCase):

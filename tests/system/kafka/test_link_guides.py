@@ -3,10 +3,10 @@
 import re
 import shutil
 
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.system.guides.pages import steps_of
 from tests.system.guides.runner import Machine
 from tests.system.kafka.links import OURS, TopicsTestCase
-from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 
 
 class LinkGuidesTest(TopicsTestCase):

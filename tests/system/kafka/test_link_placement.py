@@ -1,10 +1,10 @@
 """Where a link's copies lie, which topics of the target it takes over, and several links in one target."""
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.links import DAY_MS, OURS, TopicsTestCase
 from tests.support.api_keys import CREATE_PARTITIONS, INIT_PRODUCER_ID, UNREGISTER_BROKER
 from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.links import DAY_MS, OURS, TopicsTestCase
 
 OTHER_LINK = 4
 UNCLEAN = "unclean.leader.election.enable"

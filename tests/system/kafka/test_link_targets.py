@@ -2,10 +2,10 @@
 
 import re
 
-from tests.system.kafka.links import TopicsTestCase
 from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.support.retrying_client import RetryingClient
 from tests.support.target_topics import KINDS, TargetTopics, pattern_of, topics_of
+from tests.system.kafka.links import TopicsTestCase
 
 
 class KafkaClient(RetryingClient):

@@ -5,15 +5,15 @@ import shutil
 import time
 import urllib.request
 
-from tests.system.kafka.harness import write_config
-from tests.system.kafka.kafka_cluster import kafka_script
-from tests.system.kafka.links import DAY_MS, OURS, TopicsTestCase
 from tests.support.api_keys import UNREGISTER_BROKER
 from tests.support.client import Client
 from tests.support.kafka_wire import WireClient, int32, request
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from tests.system.kafka.harness import write_config
+from tests.system.kafka.kafka_cluster import kafka_script
+from tests.system.kafka.links import DAY_MS, OURS, TopicsTestCase
 
 NOTES = "slipstream-mirror-promoted"
 NO_TAGS = b"\0"

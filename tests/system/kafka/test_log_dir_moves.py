@@ -3,10 +3,10 @@
 import random
 import signal
 
-from tests.system.kafka.dump_log import dump_log_complaints
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import copied_end_offsets, directory_bytes
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.dump_log import dump_log_complaints
+from tests.system.kafka.harness import KafkaTestCase
 
 KILL_SEED = 20261130
 PARTITIONS = 3

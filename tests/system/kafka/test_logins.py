@@ -4,13 +4,13 @@ import base64
 import pathlib
 import time
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, wait_until
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.system.kafka.login_cluster import LIFETIME, SECRET, TOPIC, LoginTestCase
 from tests.system.kafka.login_servers import ConnectProxy
 from tests.system.kafka.secrets_in_memory import memory_for_core_files
-from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, wait_until
 
 
 def copied_bytes(log_dir):

@@ -4,8 +4,8 @@ import random
 import signal
 import time
 
-from tests.system.kafka.mirrors import MirrorTestCase
 from tests.support.program_runs import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from tests.system.kafka.mirrors import MirrorTestCase
 
 OLD = 1_600_000_000_000  # a timestamp that is years ago
 

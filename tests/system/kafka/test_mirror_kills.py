@@ -1,8 +1,8 @@
 """A mirror between two clusters that have a broker down. tests/system/chaos has the random faults."""
 
 
-from tests.system.kafka.mirrors import MirrorTestCase
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.mirrors import MirrorTestCase
 
 
 class MirrorWithBrokerDownTest(MirrorTestCase):

@@ -3,9 +3,9 @@
 import os
 import re
 
+from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.mirror_maker import MirrorMaker
 from tests.system.kafka.mirrors import MirrorTestCase
-from tests.support.program_runs import EXIT_DONE, wait_until
 
 # So that MirrorMaker 2 runs with single brokers, and is done within seconds.
 QUICK = """

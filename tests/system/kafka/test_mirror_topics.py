@@ -3,9 +3,9 @@
 import signal
 import struct
 
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.system.kafka.mirrors import MirrorTestCase
-from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
 AUTHORIZER = ("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")
 

@@ -7,6 +7,9 @@ import shlex
 import signal
 import time
 
+from tests.support.client import Client
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 from tests.system.kafka.applications import PATIENCE_SECONDS, Applications
 from tests.system.kafka.guides import files_of, shell_line, with_places
 from tests.system.kafka.harness import LONG_SESSIONS
@@ -31,9 +34,6 @@ from tests.system.kafka.moves import (
     values,
     wait,
 )
-from tests.support.client import Client
-from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 
 LINK_PROPERTIES = files_of("migrate-a-cluster.md")[0]
 

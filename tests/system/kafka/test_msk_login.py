@@ -6,10 +6,10 @@ import time
 import urllib.parse
 import urllib.request
 
-from tests.system.kafka.login_servers import AwsKeyServer, MskGate, signed_by_aws
-from tests.system.kafka.secrets_in_memory import memory_for_core_files
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, ProgramTestCase, wait_until
+from tests.system.kafka.login_servers import AwsKeyServer, MskGate, signed_by_aws
+from tests.system.kafka.secrets_in_memory import memory_for_core_files
 
 REGION = "eu-west-1"
 KEY_SECONDS = 4

@@ -4,9 +4,9 @@ import signal
 import subprocess
 import threading
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import KAFKA
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 SECONDS = 120

@@ -6,13 +6,13 @@ CMakeLists.txt divides the classes between two processes: add a new class there.
 import json
 import random
 
+from tests.support.log_files import read_log
+from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.backups import BackupTestCase, committed_values
 from tests.system.kafka.harness import KafkaTestCase, write_config
 from tests.system.kafka.joins import JoinTestCase
 from tests.system.kafka.links import OURS, RIGHTS, AuthorizedLinkTestCase
 from tests.system.kafka.mirrors import MirrorTestCase
-from tests.support.log_files import read_log
-from tests.support.program_runs import EXIT_DONE, wait_until
 
 MOMENTS = 100
 WRITERS = ("first", "second", "third")

@@ -3,9 +3,9 @@
 import signal
 import time
 
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import copied_end_offsets
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.system.kafka.harness import KafkaTestCase
 
 RECORDS, RECORD_BYTES = 2400, 10_000
 RATE = 3_000_000

@@ -5,11 +5,11 @@ tests/released/write_log_dirs.py wrote the archives, which never change. The tes
 import shutil
 import tarfile
 
-from tests.system.kafka.harness import KafkaTestCase, write_config
-from tests.system.kafka.kafka_cluster import Driver, KafkaCluster, kafka_script
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DONE, ROOT, ProgramTestCase, wait_until
+from tests.system.kafka.harness import KafkaTestCase, write_config
+from tests.system.kafka.kafka_cluster import Driver, KafkaCluster, kafka_script
 
 
 class ArchiveTestCase(ProgramTestCase):

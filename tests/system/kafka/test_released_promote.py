@@ -2,10 +2,10 @@
 
 import shutil
 
-from tests.system.kafka.harness import KafkaTestCase, write_config
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.released.program import ProgramTest
 from tests.support.program_runs import EXIT_DONE
+from tests.system.kafka.harness import KafkaTestCase, write_config
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 
 class FinishedLinkTest(ProgramTest):

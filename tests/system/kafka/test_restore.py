@@ -6,10 +6,10 @@ SLIPSTREAM_BACKUP_WRITER names the first release with backups, which then writes
 import os
 import time
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 from tests.system.kafka.backups import CODECS, LARGE, OF_BROKERS, BackupTestCase
 from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.system.kafka.random_faults import fault_chance
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, wait_until
 
 KILLS = 10
 WRITER = os.environ.get("SLIPSTREAM_BACKUP_WRITER")

@@ -9,9 +9,9 @@ import re
 import tarfile
 import time
 
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, ROOT, wait_until
 from tests.system.kafka.backups import BackupTestCase
 from tests.system.kafka.kafka_cluster import kafka_script
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, ROOT, wait_until
 
 KILLS = 10
 WRITER = os.environ.get("SLIPSTREAM_BACKUP_WRITER")

@@ -4,10 +4,10 @@ import base64
 import json
 import time
 
+from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, make_certificates, wait_until
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import kafka_script
 from tests.system.kafka.secrets_in_memory import memory_for_core_files
-from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, make_certificates, wait_until
 
 TOPIC = "secured"
 PASSWORD = "canary-of-alice"

@@ -1,12 +1,12 @@
 """A leader whose old segments are in remote storage only (KIP-405): a replica goes on behind them, with the leader epochs
 and producers of what it does not hold. The storage is a directory, by Kafka's own LocalTieredStorage."""
 
+from tests.support.log_files import base_offset, copied_end_offset, read_log
+from tests.support.program_runs import EXIT_USAGE, wait_until
 from tests.system.kafka.broker_files import entries, epochs, newest_snapshot, producers
 from tests.system.kafka.dump_log import dump_log_complaints
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.tiered_storage import tiered_storage
-from tests.support.log_files import base_offset, copied_end_offset, read_log
-from tests.support.program_runs import EXIT_USAGE, wait_until
 
 RECORD_BYTES = 1000
 SEGMENT_BYTES = 1 << 20  # the least a topic may have

@@ -6,14 +6,14 @@ While the store fails, it responds with UNKNOWN_SERVER_ERROR. None of these is t
 import contextlib
 import time
 
-from tests.system.kafka.harness import USUAL_SESSIONS
-from tests.system.kafka.kafka_cluster import compiled_classes, kafka_script
-from tests.system.kafka.links import LinkTestCase
-from tests.system.kafka.tiered_storage import tiered_storage
 from tests.support.client import Client
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
 from tests.support.record_batches import records_in
+from tests.system.kafka.harness import USUAL_SESSIONS
+from tests.system.kafka.kafka_cluster import compiled_classes, kafka_script
+from tests.system.kafka.links import LinkTestCase
+from tests.system.kafka.tiered_storage import tiered_storage
 
 MIB = 1 << 20
 RECORD_BYTES = 1000

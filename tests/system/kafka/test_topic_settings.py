@@ -2,9 +2,9 @@
 
 import os
 
+from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.harness import USUAL_SESSIONS, KafkaTestCase, write_config
 from tests.system.kafka.kafka_cluster import Driver
-from tests.support.program_runs import EXIT_DONE, wait_until
 
 OURS = 3
 FOREVER = 2**63 - 1

@@ -5,9 +5,9 @@ import struct
 import time
 import zlib
 
-from tests.system.kafka.harness import KafkaTestCase
 from tests.support.log_files import copied_end_offset
 from tests.support.program_runs import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, wait_until
+from tests.system.kafka.harness import KafkaTestCase
 
 SEGMENT_BYTES = 1 << 20  # of our copies
 BAD = ("gap", "again", "old", "damaged")

@@ -3,11 +3,11 @@
 import json
 import subprocess
 
+from tests.support.log_files import directory_bytes, read_log
+from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.dump_log import dump_log_complaints
 from tests.system.kafka.harness import KafkaTestCase
 from tests.system.kafka.kafka_cluster import Driver
-from tests.support.log_files import directory_bytes, read_log
-from tests.support.program_runs import EXIT_DONE, wait_until
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 WRITE_MODES = ("auto", "direct", "dontcache", "buffered")

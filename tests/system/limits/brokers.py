@@ -2,11 +2,11 @@
 
 import resource
 
+from tests.support.costly_requests import PASSWORD, USER
+from tests.support.program_runs import ProgramTestCase
 from tests.system.kafka import kafka_cluster
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.joins import MANY_SNAPSHOTS, OURS, JoinTestCase
-from tests.support.costly_requests import PASSWORD, USER
-from tests.support.program_runs import ProgramTestCase
 
 
 class LeadLimitsTestCase(ProgramTestCase):

@@ -8,12 +8,12 @@ import socket
 import ssl
 import time
 
-from tests.system.limits.brokers import LeadLimitsTestCase
 from tests.support.api_keys import API_VERSIONS, METADATA
 from tests.support.costly_requests import USER, authenticate, handshake, refuses_the_login
 from tests.support.kafka_wire import WireClient, array, request, string
 from tests.support.limits_checks import MEMORY_MB, LimitsChecks, peak_memory_mb
 from tests.support.program_runs import make_certificates
+from tests.system.limits.brokers import LeadLimitsTestCase
 
 
 class LimitsTest(LimitsChecks, LeadLimitsTestCase):

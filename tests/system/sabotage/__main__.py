@@ -8,9 +8,9 @@ import shutil
 import sys
 import tempfile
 
+from tests.support.clean_end import end_cleanly_on_signals
 from tests.system.sabotage.cells import SETS, choose
 from tests.system.sabotage.player import play, summary
-from tests.support.clean_end import end_cleanly_on_signals
 
 
 def main():

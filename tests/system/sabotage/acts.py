@@ -5,12 +5,12 @@ import signal
 from collections.abc import Callable
 from typing import NamedTuple
 
-from tests.system.sabotage.jobs import Has
-from tests.system.sabotage.workload import FIRST_WAVE, HOUR_MS
 from tests.support.api_keys import DESCRIBE_CONFIGS, DESCRIBE_GROUPS, FETCH, FIND_COORDINATOR, LIST_GROUPS, METADATA, OFFSET_COMMIT, OFFSET_FETCH
 from tests.support.messages import partitions_of
 from tests.support.retrying_client import Refused
 from tests.support.troubles import NO_DATA, READS, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, withhold_records
+from tests.system.sabotage.jobs import Has
+from tests.system.sabotage.workload import FIRST_WAVE, HOUR_MS
 
 GROUP_AUTHORIZATION_FAILED = 30
 

@@ -5,12 +5,12 @@ import re
 import shutil
 import time
 
-from tests.system.sabotage import reader
 from tests.support import sealed_backup
 from tests.support.client import EARLIEST, LATEST
 from tests.support.log_files import base_offset, last_offset
 from tests.support.record_batches import encode_batch
 from tests.support.retrying_client import Refused
+from tests.system.sabotage import reader
 
 HEAD = 4  # offsets that delete_head() deletes
 EXPIRY_SECONDS_MAX = 15

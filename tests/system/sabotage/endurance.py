@@ -9,14 +9,14 @@ import sys
 import time
 import urllib.request
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import ProgramTestCase
+from tests.support.retrying_client import GROUP_RESOURCE, TOPIC_RESOURCE
 from tests.system.sabotage.cells import Cell
 from tests.system.sabotage.jobs import UNTIL_CAUGHT_UP
 from tests.system.sabotage.scene import Scene
 from tests.system.sabotage.sites import Kafkas
 from tests.system.situations.clusters import PATIENCE_SECONDS, Workspace
-from tests.support.ports import free_port_range
-from tests.support.program_runs import ProgramTestCase
-from tests.support.retrying_client import GROUP_RESOURCE, TOPIC_RESOURCE
 
 MINUTES = float(os.environ.get("SLIPSTREAM_ENDURANCE_MINUTES", 20))
 SOURCE_KEEPS_MS, STANDBY_KEEPS_MS = 180_000, 120_000

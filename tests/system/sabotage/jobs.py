@@ -7,12 +7,12 @@ import re
 import subprocess
 import sys
 
+from tests.support.ports import free_port_range
+from tests.support.program_runs import EXIT_DIVERGENCE, ROOT, Slipstream, program
 from tests.system.sabotage.copies import BackupCopy, ClusterCopy, LinkCopy, LogDirCopy, SharedCopy
 from tests.system.sabotage.object_store import ObjectStore
 from tests.system.sabotage.reader import FOREVER, Contents
 from tests.system.sabotage.workload import DAY_MS, HOUR_MS
-from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_DIVERGENCE, ROOT, Slipstream, program
 
 UNTIL_CAUGHT_UP = ("--until", "caught-up")
 

@@ -5,14 +5,14 @@ import inspect
 import os
 import time
 
+from tests.support.client import EARLIEST
+from tests.support.retrying_client import Refused
 from tests.system.sabotage import reader
 from tests.system.sabotage.cells import COPYING, END, KILLED, RESTART, START
 from tests.system.sabotage.jobs import JOBS, Has
 from tests.system.sabotage.sites import LeadSite, Site
 from tests.system.sabotage.workload import DAY_MS, FIRST_WAVE, HOUR_MS, LAST_WAVE, SECOND_WAVE, Workload
 from tests.system.situations.clusters import PATIENCE_SECONDS
-from tests.support.client import EARLIEST
-from tests.support.retrying_client import Refused
 
 # After an act a job may wait for ever, and rightly. It is stopped after this time, which grows with the machine's load.
 # A job that is stopped too early reports no success. So a slow machine can make a cell miss a fault, but not fail.

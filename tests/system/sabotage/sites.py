@@ -8,9 +8,6 @@ import struct
 import threading
 import types
 
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from tests.system.sabotage.hold import Hold
-from tests.system.sabotage.reader import records_of, whole_batches
 from tests.support import messages
 from tests.support.api_keys import (
     DESCRIBE_CONFIGS,
@@ -30,6 +27,9 @@ from tests.support.log_files import last_offset
 from tests.support.messages import BYTES, TEXT, Codec, partitions_of
 from tests.support.proxy import Proxy
 from tests.support.retrying_client import RetryingClient
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.system.sabotage.hold import Hold
+from tests.system.sabotage.reader import records_of, whole_batches
 
 DESCRIBE_CLUSTER = 60
 BROKER_SETTINGS = ("log.retention.check.interval.ms=200", "log.cleaner.backoff.ms=200", "log.cleaner.dedupe.buffer.size=2000000",

@@ -5,8 +5,8 @@ import tempfile
 import time
 import unittest
 
-from tests.system.sabotage.reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records, read_log_dir
 from tests.support.record_batches import encode_batch
+from tests.system.sabotage.reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records, read_log_dir
 
 KEEPS = {"cleanup.policy": "delete", "retention.ms": "100000"}
 COMPACTS = {"cleanup.policy": "compact"}

@@ -2,11 +2,11 @@
 
 import unittest
 
+from tests.support.program_runs import ProgramTestCase
 from tests.system.sabotage.acts import ACTS
 from tests.system.sabotage.cells import MOMENTS, Cell, choose, single_cells
 from tests.system.sabotage.jobs import JOBS
 from tests.system.sabotage.player import play
-from tests.support.program_runs import ProgramTestCase
 
 
 class CompletenessTest(unittest.TestCase):

@@ -6,10 +6,10 @@ import threading
 import time
 import traceback
 
-from tests.system.sabotage import reader
 from tests.support.client import LATEST
 from tests.support.record_batches import encode_batch
 from tests.support.retrying_client import Transaction
+from tests.system.sabotage import reader
 
 HOUR_MS = 3_600_000
 DAY_MS = 24 * HOUR_MS

@@ -8,10 +8,10 @@ import shutil
 from collections.abc import Sequence
 from typing import Any
 
-from tests.system.situations.clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, write_log_dir
 from tests.support.letter_logs import letters_in
 from tests.support.ports import free_port_range
 from tests.support.program_runs import Slipstream
+from tests.system.situations.clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, write_log_dir
 
 UNTIL_CAUGHT_UP = ("--until", "caught-up")
 

@@ -3,12 +3,12 @@
 import re
 from dataclasses import replace
 
+from tests.support.api_keys import FETCH, METADATA
+from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
 from tests.system.situations.clusters import TOPIC
 from tests.system.situations.rows_identity import KEEPS_NOTHING
 from tests.system.situations.rows_waiting import all_wait, interrupt
 from tests.system.situations.table import COLUMNS, HEALTHY, Cell, NotApplicable, all_continue, only, row, slow
-from tests.support.api_keys import FETCH, METADATA
-from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
 
 
 def use_password(scene, password):

@@ -2,7 +2,6 @@
 
 from dataclasses import replace
 
-from tests.system.situations.table import Cell, Entry, NotApplicable, all_continue, only, row, slow
 from tests.support.api_keys import METADATA, OFFSET_FOR_LEADER_EPOCH
 from tests.support.letter_logs import log
 from tests.support.messages import partitions_of
@@ -18,6 +17,7 @@ from tests.support.troubles import (
     refuse,
     refuse_writes,
 )
+from tests.system.situations.table import Cell, Entry, NotApplicable, all_continue, only, row, slow
 
 KEEPS_NOTHING = NotApplicable("it keeps nothing between two runs")
 CANNOT_COMPARE = NotApplicable("it has no copy to compare the source with")

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from tests.system.situations.table import HEALTHY, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
 from tests.support.letter_logs import PRODUCER, batch, log
 from tests.support.troubles import rebuild_batches, use_old_format
+from tests.system.situations.table import HEALTHY, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
 
 SAME_RECORDS = replace(IDENTICAL, flags=["--records"])
 GAP = "offsets 5 to 7"

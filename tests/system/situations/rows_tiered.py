@@ -3,12 +3,12 @@
 import re
 from dataclasses import replace
 
-from tests.system.situations.commands import Backup, Verify
-from tests.system.situations.rows_waiting import all_wait
-from tests.system.situations.table import FALSE_ALARM, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
 from tests.support.api_keys import FETCH, LIST_OFFSETS
 from tests.support.letter_logs import log
 from tests.support.troubles import UNKNOWN_SERVER_ERROR, compact_away, for_requests, need_time_to_read, refuse, withhold_records
+from tests.system.situations.commands import Backup, Verify
+from tests.system.situations.rows_waiting import all_wait
+from tests.system.situations.table import FALSE_ALARM, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
 
 WITHHELD = "orders-0: .*sends no records from offset"
 RECORDS = ("--records",)

@@ -2,7 +2,6 @@
 
 from dataclasses import replace
 
-from tests.system.situations.table import FALSE_ALARM, Cell, all_continue, row, slow
 from tests.support.api_keys import FETCH
 from tests.support.troubles import (
     OFFSET_OUT_OF_RANGE,
@@ -16,6 +15,7 @@ from tests.support.troubles import (
     prefer_replica,
     refuse,
 )
+from tests.system.situations.table import FALSE_ALARM, Cell, all_continue, row, slow
 
 
 def serve_with_replica(scene, rules_of_leader, rules_of_replica):

@@ -6,11 +6,11 @@ import resource
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
+from tests.support.program_runs import ProgramTestCase
 from tests.system.situations import rows_access, rows_identity, rows_records, rows_tiered, rows_waiting
 from tests.system.situations.clusters import Cluster, Workspace
 from tests.system.situations.commands import Command
 from tests.system.situations.table import Cell, Row, Scene
-from tests.support.program_runs import ProgramTestCase
 
 ROWS = [value for module in (rows_identity, rows_records, rows_waiting, rows_access, rows_tiered)
         for value in vars(module).values() if isinstance(value, Row)]

@@ -5,12 +5,12 @@ import threading
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from tests.system.situations.clusters import Cluster, Workspace
-from tests.system.situations.commands import Command, Verify
 from tests.support.letter_logs import letters_of, log
 from tests.support.program_runs import Slipstream
 from tests.support.proxy import Rules
 from tests.support.troubles import for_requests
+from tests.system.situations.clusters import Cluster, Workspace
+from tests.system.situations.commands import Command, Verify
 
 COLUMNS = ("follow", "mirror", "link", "backup", "verify", "consume")
 

@@ -5,12 +5,12 @@ import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.system.situations.clusters import Cluster, Workspace
-from tests.system.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow
 from tests.support.api_keys import FETCH, LIST_OFFSETS
 from tests.support.letter_logs import log
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR, compact_away, refuse, withhold_records
+from tests.system.situations.clusters import Cluster, Workspace
+from tests.system.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow
 
 ONE_BATCH_EACH = "segment.bytes=100"
 FREQUENT_AUDITS = "metadata.max.age.ms=250"

@@ -4,12 +4,12 @@ import re
 import sys
 from dataclasses import replace
 
+from tests.support.letter_logs import log
+from tests.support.program_runs import Slipstream, program
 from tests.system.situations.clusters import PATIENCE_SECONDS
 from tests.system.situations.commands import Command
 from tests.system.situations.runner import ROWS, TableTestCase
 from tests.system.situations.table import FALSE_ALARM, HEALTHY, Cell, NotApplicable, all_continue, row
-from tests.support.letter_logs import log
-from tests.support.program_runs import Slipstream, program
 
 TRUNCATION, NEW_TOPIC = 1, 3  # steps of a delivery
 STATES = ["fetching", "throttled", "delayed", "awaiting_leader", "offline", "failed", "stopped_by_gap"]

@@ -2,15 +2,15 @@
 
 import functools
 
-from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from tests.system.situations.clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
-from tests.system.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
-from tests.system.situations.runner import TableTestCase
 from tests.support.api_keys import CREATE_TOPICS, DESCRIBE_CONFIGS
 from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.letter_logs import letters_in, log
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED
+from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from tests.system.situations.clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
+from tests.system.situations.commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
+from tests.system.situations.runner import TableTestCase
 
 # Sessions outlast the pauses of a busy machine. But a link that starts again has to wait until its old one has expired.
 PROPERTIES = ("broker.session.timeout.ms=15000", "zookeeper.session.timeout.ms=300000", "log.cleaner.dedupe.buffer.size=2000000")

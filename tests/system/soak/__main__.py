@@ -18,11 +18,11 @@ import sys
 import tempfile
 import time
 
-from tests.system.kafka.kafka_cluster import KafkaCluster
 from tests.support.clean_end import end_cleanly_on_signals
 from tests.support.disks import Disk, what_is_missing
 from tests.support.log_files import copied_end_offset
 from tests.support.program_runs import EXIT_DONE, Slipstream, wait_until
+from tests.system.kafka.kafka_cluster import KafkaCluster
 
 TOPIC, PARTITIONS, RATE, RECORD_BYTES = "soak", 6, 1000, 500
 SAMPLE_EVERY = 5  # seconds

@@ -20,10 +20,10 @@ import tempfile
 import time
 from collections.abc import Mapping
 
+from tests.support.clean_end import end_cleanly_on_signals
 from tests.system.kafka.kafka_cluster import kafka_script
 from tests.system.suites.client_suites import SUITES
 from tests.system.suites.suite_runners import GoSuite, Result, Suite
-from tests.support.clean_end import end_cleanly_on_signals
 
 WORK = "SLIPSTREAM_SUITE_WORK"  # set: this process is in the network of its own, and the tests are built in this folder
 EPILOG = """

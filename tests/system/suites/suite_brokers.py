@@ -8,8 +8,8 @@ import pathlib
 import subprocess
 from collections.abc import Mapping
 
-from tests.system.kafka.kafka_cluster import kafka_script
 from tests.support.program_runs import Lead, Slipstream
+from tests.system.kafka.kafka_cluster import kafka_script
 
 KAFKA_CONTROLLER_PORT = 9000
 

@@ -17,9 +17,9 @@ import time
 import xml.etree.ElementTree
 from collections.abc import Mapping
 
+from tests.support.program_runs import wait_until
 from tests.system.kafka.kafka_cluster import kafka_script
 from tests.system.suites.suite_brokers import Brokers
-from tests.support.program_runs import wait_until
 
 STAND_INS = pathlib.Path(__file__).resolve().parent / "stand_ins"
 

@@ -5,14 +5,14 @@ import functools
 import ssl
 
 from bench.compare.replication.measuring import thread_times
-from tests.system.kafka.joins import JoinTestCase
-from tests.system.kafka.ledger import Ledger
 from tests.support.api_keys import ALTER_PARTITION_REASSIGNMENTS
 from tests.support.kafka_wire import WireClient, int32, request
 from tests.support.messages import unsigned
 from tests.support.ports import free_port_range
 from tests.support.program_runs import ProgramTestCase, make_certificates, wait_until
 from tests.support.retrying_client import RetryingClient
+from tests.system.kafka.joins import JoinTestCase
+from tests.system.kafka.ledger import Ledger
 from tests.system.threads.clients import PATIENCE_SECONDS, Consumer, Producer, mixed_batches
 
 PLAINTEXT, SSL, SASL_SSL = PROTOCOLS = ("PLAINTEXT", "SSL", "SASL_SSL")

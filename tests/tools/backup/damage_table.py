@@ -10,11 +10,11 @@ import shutil
 import subprocess
 import time
 
-from tests.tools.backup.archive_store import ArchiveStore
 from tests.support import sealed_backup
 from tests.support.client import Client
 from tests.support.leader_backups import RestoreTestCase
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP
+from tests.tools.backup.archive_store import ArchiveStore
 
 DAYS = ["sunday", "monday", "tuesday"]  # the records of topic `orders`
 AWS = ("AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=secret", "AWS_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true")

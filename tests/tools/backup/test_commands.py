@@ -9,13 +9,13 @@ import subprocess
 import time
 import urllib.request
 
-from tests.system.situations.clusters import id_of
 from tests.support.api_keys import FETCH
 from tests.support.leader_backups import LeaderBackupTestCase
 from tests.support.letter_logs import log, old_message, split
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, wait_until
 from tests.support.proxy import Proxy
+from tests.system.situations.clusters import id_of
 
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state")
 

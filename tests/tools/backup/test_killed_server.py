@@ -7,10 +7,10 @@ import time
 from datetime import datetime
 from unittest import mock
 
-from tests.tools.backup.s3_server import S3Server
 from tests.support.leader_backups import LeaderBackupTestCase, numbered
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DONE, wait_until
+from tests.tools.backup.s3_server import S3Server
 
 
 class KilledServerTest(LeaderBackupTestCase):

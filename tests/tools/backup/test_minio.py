@@ -9,9 +9,9 @@ import shutil
 import subprocess
 import unittest
 
-from tests.tools.backup.s3_server import CACHE, KEY_ID, SECRET, STORE_TESTS, S3Server
 from tests.support.leader_backups import RestoreTestCase, numbered
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, wait_until
+from tests.tools.backup.s3_server import CACHE, KEY_ID, SECRET, STORE_TESTS, S3Server
 
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 LOCK = (b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>"

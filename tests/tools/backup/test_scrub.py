@@ -8,10 +8,10 @@ import time
 import unittest.mock
 import urllib.request
 
-from tests.system.sabotage.object_store import ObjectRequest, ObjectStore
 from tests.support.client import Client
 from tests.support.leader_backups import DAMAGES, RestoreTestCase, numbered
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
+from tests.system.sabotage.object_store import ObjectRequest, ObjectStore
 
 
 def make_incomplete(paths, partition):

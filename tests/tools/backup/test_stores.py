@@ -4,9 +4,9 @@ import os
 import subprocess
 import unittest
 
+from tests.support.program_runs import make_certificates
 from tests.tools.backup.faulty_proxy import FAULTS, FaultyProxy
 from tests.tools.backup.s3_server import STORE_TESTS, S3Server
-from tests.support.program_runs import make_certificates
 
 
 class StoreTest(unittest.TestCase):

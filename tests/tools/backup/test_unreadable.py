@@ -1,8 +1,8 @@
 """Some rows of damage_table.py, and disks that fail as a whole."""
 
-from tests.tools.backup.damage_table import AWS, DamageTable
 from tests.support.client import Client
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME
+from tests.tools.backup.damage_table import AWS, DamageTable
 
 
 class UnreadableTest(DamageTable):

@@ -1,4 +1,5 @@
-// What `slipstream doctor` makes of what it sees. Tests of the whole command: tests/tools/cli/http, tests/system/disk and tests/system/kafka.
+// What `slipstream doctor` makes of what it sees. Tests of the whole command: tests/tools/cli/http, tests/system/disk
+// and tests/system/kafka.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>

@@ -21,7 +21,8 @@ TEST(KafkaRules, EachIsEnforcedOrCannotMatterOrIsNamed) {
   std::ifstream file(TestData() + "/tools/kraft/kafka_rules.txt");
   int rules = 0;
   for (std::string kind, name; file >> kind >> name; ++rules)
-    EXPECT_TRUE(EnforcementOf(kinds.at(kind), name)) << kind << " " << name << " is in no list of tools/kraft/kafka_rules.cc";
+    EXPECT_TRUE(EnforcementOf(kinds.at(kind), name))
+        << kind << " " << name << " is in no list of tools/kraft/kafka_rules.cc";
   EXPECT_GT(rules, 400);
 }
 

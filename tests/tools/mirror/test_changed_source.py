@@ -5,13 +5,13 @@ import re
 import shutil
 import urllib.request
 
-from tests.system.situations.clusters import write_log_dir
 from tests.support.api_keys import METADATA
 from tests.support.letter_logs import log
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, require_password
 from tests.support.two_leaders import TwoLeadersTestCase
+from tests.system.situations.clusters import write_log_dir
 
 ORIGINS = "slipstream-mirror-origins"
 MAY_BE_OTHERS = "may be another user's: orders"

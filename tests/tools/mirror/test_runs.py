@@ -6,11 +6,11 @@ import shutil
 import subprocess
 import time
 
-from tests.tools.mirror.request_gate import Gate
 from tests.support.api_keys import FETCH, PRODUCE
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, ProgramTestCase, program, wait_until
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+from tests.tools.mirror.request_gate import Gate
 
 
 class MirrorRunsTest(ProgramTestCase):

@@ -5,9 +5,9 @@ import re
 import shlex
 from functools import partial
 
-from tests.tools.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, WEEK_MS, AppendTestCase, old
 from tests.support.api_keys import OFFSET_FETCH, PRODUCE
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE
+from tests.tools.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, WEEK_MS, AppendTestCase, old
 
 GROUP_AUTHORIZATION_FAILED = 30
 KILLS = 10

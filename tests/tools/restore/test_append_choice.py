@@ -7,9 +7,9 @@ import shlex
 import shutil
 import time
 
-from tests.tools.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, AppendTestCase, old
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+from tests.tools.restore.appends import HOUR_MS, NOTES_GROUP, SMALL_REQUESTS, AppendTestCase, old
 
 DELETE = "delete"
 RESTORE_NOTES_GROUP = "slipstream-mirror-restores"

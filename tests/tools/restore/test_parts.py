@@ -3,9 +3,9 @@
 import itertools
 import time
 
-from tests.tools.restore.appends import HOUR_MS, AppendTestCase, old
 from tests.support.api_keys import PRODUCE
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP
+from tests.tools.restore.appends import HOUR_MS, AppendTestCase, old
 
 
 class RangeTest(AppendTestCase):

@@ -6,10 +6,10 @@ import json
 import threading
 import time
 
-from tests.system.situations.clusters import Workspace
 from tests.support.api_keys import FETCH, LIST_OFFSETS
 from tests.support.letter_logs import batch, log
 from tests.support.program_runs import ProgramTestCase
+from tests.system.situations.clusters import Workspace
 
 DIFFERENT = 4
 

@@ -1,5 +1,5 @@
-#include "log/base/status.h"
 #include "tools/kraft/requests/broker_relay.h"
+#include "log/base/status.h"
 
 #include <algorithm>
 #include <utility>

@@ -32,8 +32,8 @@ const ClusterTopic* FindCoordinatorTopic(const ClusterImage& image, CoordinatorT
 int32_t CoordinatorPartition(absl::string_view key, int32_t partitions);
 // Returns that partition; nullptr: there is none yet.
 const AssignedPartition* FindCoordinatorState(const ClusterImage& image, CoordinatorType type, absl::string_view key);
-// Names the coordinators, which are never this broker (tools/kraft/leader_transfers.h). While there is none, clients ask
-// again.
+// Names the coordinators, which are never this broker (tools/kraft/leader_transfers.h). While there is none, clients
+// ask again.
 void FindCoordinators(const ClusterImage& image, BrokerId self, const std::string& listener, const ClientRights& rights,
                       const FindCoordinatorRequest& request, int16_t version, FindCoordinatorResponse& response);
 

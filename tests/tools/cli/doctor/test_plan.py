@@ -2,13 +2,13 @@
 
 import collections
 
-from tests.system.hosted.moves import MoveTestCase
-from tests.system.hosted.services import CONFLUENT_CLOUD
-from tests.system.hosted.stand_ins import DEFAULT, StandIn, refuse_settings
 from tests.support.api_keys import CREATE_PARTITIONS, CREATE_TOPICS, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS, FETCH, LIST_GROUPS
 from tests.support.letter_logs import batch, old_message
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from tests.support.troubles import POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED, change_partitions
+from tests.system.hosted.moves import MoveTestCase
+from tests.system.hosted.services import CONFLUENT_CLOUD
+from tests.system.hosted.stand_ins import DEFAULT, StandIn, refuse_settings
 
 NINETY_DAYS, WEEK = "7776000000", "604800000"
 

@@ -6,8 +6,8 @@ import struct
 import tempfile
 import urllib.request
 
-from tests.tools.cli.http.browser import Browser
 from tests.support.program_runs import EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, wait_until
+from tests.tools.cli.http.browser import Browser
 
 
 def delete_records(address, topic, partition, before):

@@ -7,9 +7,9 @@ import socket
 import urllib.error
 import urllib.request
 
-from tests.tools.cli.http.browser import Browser
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, wait_until
+from tests.tools.cli.http.browser import Browser
 
 METRIC = re.compile(r'([a-z_]+)(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? -?[0-9.e+-]+')
 

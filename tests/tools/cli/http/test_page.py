@@ -5,8 +5,8 @@ import json
 import threading
 from pathlib import Path
 
-from tests.tools.cli.http.browser import Browser
 from tests.support.program_runs import ProgramTestCase, wait_until
+from tests.tools.cli.http.browser import Browser
 
 PAGE = Path(__file__).resolve().parents[4] / "tools/cli/http/page.html"
 REASON = "the target responds TOPIC_AUTHORIZATION_FAILED <b>not bold</b>"

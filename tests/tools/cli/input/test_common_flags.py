@@ -5,8 +5,8 @@ import re
 import subprocess
 import unittest
 
-from tests.tools.cli.input.with_leaders import WithLeadersTestCase
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, program
+from tests.tools.cli.input.with_leaders import WithLeadersTestCase
 
 FLAGS = ("-b", "--bootstrap-server", "--source", "--target", "--config", "--command-config", "--source-config", "--target-config",
          "-X", "--property", "-t", "--topic", "--exclude", "--on-gap", "--accept-gaps", "--dry-run", "--format")

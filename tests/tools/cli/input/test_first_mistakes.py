@@ -2,11 +2,11 @@
 
 import itertools
 
-from tests.system.kafka.harness import write_config
 from tests.support.first_mistakes import WRITERS, FirstMistakes
 from tests.support.program_runs import EXIT_DONE, ProgramTestCase
 from tests.support.proxy import Proxy
 from tests.support.troubles import TOPIC_AUTHORIZATION_FAILED, refuse_writes
+from tests.system.kafka.harness import write_config
 
 
 class FirstMistakesTest(FirstMistakes, ProgramTestCase):

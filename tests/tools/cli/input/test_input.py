@@ -2,9 +2,9 @@
 
 import subprocess
 
-from tests.tools.cli.input.with_leaders import WithLeadersTestCase, variables
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
+from tests.tools.cli.input.with_leaders import WithLeadersTestCase, variables
 
 
 class InputTest(WithLeadersTestCase):

@@ -3,8 +3,8 @@
 import json
 import re
 
-from tests.tools.cli.input.with_leaders import WithLeadersTestCase, variables
 from tests.support.program_runs import EXIT_DONE, EXIT_USAGE
+from tests.tools.cli.input.with_leaders import WithLeadersTestCase, variables
 
 # These say where the settings and the clusters are, or stand for another flag.
 NO_SETTINGS = {"--help", "--help-all", "--config", "--property", "--accept-gaps", "--source", "--target", "--source-config",

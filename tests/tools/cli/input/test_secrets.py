@@ -7,8 +7,8 @@ import os
 import re
 import subprocess
 
-from tests.tools.cli.input.with_leaders import WithLeadersTestCase
 from tests.support.program_runs import EXIT_USAGE, program
+from tests.tools.cli.input.with_leaders import WithLeadersTestCase
 
 CANARY = "canary7canary"
 KEY = f"-----BEGIN PRIVATE KEY-----\n{CANARY * 4}\n{CANARY}==\n-----END PRIVATE KEY-----"

@@ -2,8 +2,8 @@
 
 import re
 
-from tests.tools.cli.input.with_leaders import WithLeadersTestCase, variables
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT
+from tests.tools.cli.input.with_leaders import WithLeadersTestCase, variables
 
 COMMANDS = ("follow", "mirror", "backup", "consume", "produce")
 

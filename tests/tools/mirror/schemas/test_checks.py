@@ -3,10 +3,10 @@
 import json
 import subprocess
 
-from tests.tools.mirror.schemas.two_registries import ORDER, STOCK, TwoRegistriesTestCase
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE
 from tests.support.record_batches import encode_batch
 from tests.support.registries import avro
+from tests.tools.mirror.schemas.two_registries import ORDER, STOCK, TwoRegistriesTestCase
 
 
 class ChecksTest(TwoRegistriesTestCase):

@@ -3,9 +3,9 @@
 import json
 import pathlib
 
-from tests.tools.mirror.schemas.two_registries import STOCK, TwoRegistriesTestCase
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE
 from tests.support.registries import Apicurio, clients_python
+from tests.tools.mirror.schemas.two_registries import STOCK, TwoRegistriesTestCase
 
 CLIENT = pathlib.Path(__file__).with_name("schema_client.py")
 

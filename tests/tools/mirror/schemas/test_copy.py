@@ -4,9 +4,9 @@ import base64
 import json
 import os
 
-from tests.tools.mirror.schemas.two_registries import ORDER, STOCK, TwoRegistriesTestCase, reference
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, make_certificates
 from tests.support.registries import avro
+from tests.tools.mirror.schemas.two_registries import ORDER, STOCK, TwoRegistriesTestCase, reference
 
 VERSIONS = int(os.environ.get("SLIPSTREAM_TEST_SCHEMAS", 200))  # scripts/test --long schemas has 5,000
 
