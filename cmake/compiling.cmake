@@ -10,7 +10,7 @@ if(CCACHE AND PROJECT_IS_TOP_LEVEL)
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime  # or ccache never hits with precompiled headers
     # Saves a run of the preprocessor. It also makes comments count: g++ recognizes a precompiled `#pragma once` header by its bytes.
     CCACHE_DEPEND=1)
-  if(NOT quick_build)  # clang's precompiled headers hold absolute paths, so they cannot serve another clone
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # clang's precompiled headers hold absolute paths, so they cannot serve another clone
     list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR})
   endif()
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
@@ -45,13 +45,8 @@ if(ample_memory AND cores LESS_EQUAL 4 AND NOT SLIPSTREAM_SANITIZE)
 endif()
 set(SLIPSTREAM_GROUP_FILES ${group_files} CACHE STRING "The most source files that are compiled together")
 
-# Other builds with clang get no precompiled headers: clang-tidy reads their flags, and builds nothing.
-set(SLIPSTREAM_PRECOMPILE OFF)
-if(SLIPSTREAM_UNITY AND (quick_build OR CMAKE_CXX_COMPILER_ID STREQUAL GNU))
-  set(SLIPSTREAM_PRECOMPILE ON)
-  set(CMAKE_PCH_PROLOGUE "")  # CMake would mark our headers as the system's, which hides their warnings
-  target_compile_options(slipstream_options INTERFACE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache
-endif()
+set(CMAKE_PCH_PROLOGUE "")  # CMake would mark our headers as the system's, which hides their warnings
+target_compile_options(slipstream_options INTERFACE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache
 if(ample_memory)  # with a larger heap g++ rarely collects garbage, which saves about 7 % of its time
   target_compile_options(slipstream_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>)
 endif()
@@ -99,7 +94,7 @@ endfunction()
 function(slipstream_declare_level level)
   cmake_parse_arguments(PARSE_ARGV 1 level "" "" "FLAGS;HEADERS;LIBRARIES")
   set_property(GLOBAL PROPERTY slipstream_flags_${level} ${level_FLAGS})
-  if(NOT SLIPSTREAM_PRECOMPILE OR NOT level_HEADERS)
+  if(NOT SLIPSTREAM_UNITY OR NOT level_HEADERS)
     return()
   endif()
   set(empty ${PROJECT_BINARY_DIR}/grouped/empty.cc)
