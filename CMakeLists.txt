@@ -51,6 +51,10 @@ target_compile_options(slipstream_options INTERFACE
   -fPIC -ftls-model=initial-exec $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>
   $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-zero-variadic-macro-arguments>
   $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
+  # It reports a deprecated call inside libstdc++ 12 for each std::stable_sort. g++ still reports our own.
+  target_compile_options(slipstream_options INTERFACE -Wno-deprecated-declarations)
+endif()
 if(SLIPSTREAM_UNITY)
   # g++ takes the files that a grouped file includes for headers, and warns of their anonymous namespaces.
   target_compile_options(slipstream_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)

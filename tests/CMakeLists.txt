@@ -31,7 +31,7 @@ foreach(label release long)  # some of these tests install the build
   add_dependencies(${label}_tests slipstream slipstream_c slipstream_follower slipstream_replicas slipstream_state
     slipstream-link-sim durable_writer print_deliveries)
 endforeach()
-set(engine_programs "^((log|log_crash|throttle|session|fetcher|broker|controller|library|c|sim)_tests|slipstream-sim)$")
+set(engine_programs "^((log|throttle|session|fetcher|broker|controller|library|c)_tests|slipstream-sim)$")
 
 # Adds a test that runs COMMAND in the repository's root. NEEDS names the targets that it runs. FOLDER is the calling one by default.
 # `cost` is about the seconds that it takes: ctest starts the most costly tests first.
@@ -133,7 +133,7 @@ slipstream_library(test_support "${support}" slipstream_fetcher slipstream_test_
 include(slow_cases.cmake)
 
 # Builds NAME_tests and adds it as the test NAME, and its slow cases as NAME_slow.
-# OPTIMIZED is for tests that repeat their code thousands of times; the quick build ignores it.
+# OPTIMIZED is for simulations, which repeat their code thousands of times: only --all runs them, in the optimized build.
 function(slipstream_test_program name cost)
   cmake_parse_arguments(PARSE_ARGV 2 test "OPTIMIZED" "FOLDER" "SOURCES;LIBRARIES")
   slipstream_group_sources(grouped ${name}_tests ${test_SOURCES})
@@ -141,10 +141,11 @@ function(slipstream_test_program name cost)
   target_link_libraries(${name}_tests PRIVATE ${test_LIBRARIES} slipstream_test_support GTest::gtest_main)
   if(test_OPTIMIZED)
     slipstream_use_level(${name}_tests O1)
-  else()
-    slipstream_use_level(${name}_tests tests)
+    slipstream_cxx_test(${name} ${cost} ${name}_tests FOLDER ${test_FOLDER} LABELS all)
+    return()
   endif()
 
+  slipstream_use_level(${name}_tests tests)
   set(filter "")
   if(slow_in_${name})
     list(JOIN slow_in_${name} ":" slow)
@@ -155,7 +156,7 @@ function(slipstream_test_program name cost)
 endfunction()
 
 file(GLOB crash_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/log/crash/*_test.cc)
-slipstream_test_program(log_crash 10 OPTIMIZED FOLDER log SOURCES ${crash_tests} LIBRARIES slipstream_log)
+slipstream_test_program(log_crash 50 OPTIMIZED FOLDER log SOURCES ${crash_tests} LIBRARIES slipstream_log)
 
 function(slipstream_tests name cost)  # then the libraries under test, and the FOLDER if that is not the name
   cmake_parse_arguments(PARSE_ARGV 2 test "" "FOLDER" "")

@@ -1,8 +1,5 @@
 # The cases of each C++ test program that only scripts/test --all runs, as GoogleTest's patterns.
 # Each takes over 6 seconds on two slow cores, with all its parameters.
-set(slow_in_log_crash
-  Scenarios/CrashSweep.Inv17_Inv18_WhereverTheProcessDies/*
-  Scenarios/IoErrorSweep.Inv20_EveryErrorAtEveryCall/*)
 set(slow_in_log
   Seeds/LogModel.Inv05_Inv07_Inv18_TheLogHoldsWhatTheModelHolds/*
   Seeds/CompactionCrash.Log134_Inv18_DyingWhileSegmentsAreMergedLeavesTheOldOrTheNew/*

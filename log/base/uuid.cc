@@ -10,13 +10,13 @@ namespace {
 
 constexpr size_t kUuidTextLength = 22;
 
-uint64_t ReadBigEndian(absl::string_view bytes) {
+uint64_t ReadUuidHalf(absl::string_view bytes) {
   uint64_t value = 0;
   for (const char c : bytes) value = value << 8 | static_cast<uint8_t>(c);
   return value;
 }
 
-void AppendBigEndian(uint64_t value, std::string& out) {
+void AppendUuidHalf(uint64_t value, std::string& out) {
   for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(value >> shift));
 }
 
@@ -24,8 +24,8 @@ void AppendBigEndian(uint64_t value, std::string& out) {
 
 std::string Uuid::ToString() const {
   std::string bytes;
-  AppendBigEndian(high, bytes);
-  AppendBigEndian(low, bytes);
+  AppendUuidHalf(high, bytes);
+  AppendUuidHalf(low, bytes);
   std::string text = absl::WebSafeBase64Escape(bytes);
   text.resize(kUuidTextLength);  // some versions pad
   return text;
@@ -36,7 +36,7 @@ absl::StatusOr<Uuid> Uuid::Parse(absl::string_view text) {
   if (text.size() != kUuidTextLength || !absl::WebSafeBase64Unescape(text, &bytes) || bytes.size() != 16)
     return absl::InvalidArgumentError(
         absl::StrCat("'", text, "' is not a uuid of ", kUuidTextLength, " base64url characters"));
-  return Uuid{ReadBigEndian(absl::string_view(bytes).substr(0, 8)), ReadBigEndian(absl::string_view(bytes).substr(8))};
+  return Uuid{ReadUuidHalf(absl::string_view(bytes).substr(0, 8)), ReadUuidHalf(absl::string_view(bytes).substr(8))};
 }
 
 Uuid Uuid::Random() {

@@ -317,9 +317,9 @@ TEST_F(FetcherManagerTest, Fm11_Rel22_Pf16_AResizedPoolOwnsEveryPartitionOnce) {
   EXPECT_EQ(manager_->thread_count(), of_eight.size());
   of_eight.erase(0);  // that thread's fetch is under way: what left it is let go of without an answer
   for (const auto& [id, expected] : of_eight) {
-    board_.WaitFor([&expected = expected](const Board::Fetch& f) {
-      return f.asked.size() == expected.size() && expected.contains(f.asked.begin()->first) &&
-             expected.contains(f.asked.rbegin()->first);
+    board_.WaitFor([&wanted = expected](const Board::Fetch& f) {
+      return f.asked.size() == wanted.size() && wanted.contains(f.asked.begin()->first) &&
+             wanted.contains(f.asked.rbegin()->first);
     });
   }
   Run(manager_->Resize(3));

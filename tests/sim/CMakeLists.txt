@@ -31,8 +31,8 @@ slipstream_test_program(sim_mirror 5 OPTIMIZED SOURCES ${CMAKE_CURRENT_SOURCE_DI
 
 slipstream_seeds(sim_seeds 20 300 slipstream-sim)
 slipstream_seeds(sim_cluster_seeds 20 200 slipstream-sim --cluster)
-# A diverged log ends at its leader's log start, and its broker is elected as soon as it joins the ISR.
-slipstream_cxx_test(sim_cluster_diverged_at_log_start 1 slipstream-sim --cluster --seed 10916 --quiet)
+# A diverged log ends at its leader's log start, and its broker is elected as soon as it joins the ISR. The seed needs g++.
+slipstream_cxx_test(sim_cluster_diverged_at_log_start 1 slipstream-sim --cluster --seed 10916 --quiet LABELS all)
 slipstream_seeds(sim_mirror_seeds 20 150 slipstream-mirror-sim)
 slipstream_seeds(sim_mirror_sharing_seeds 10 30 slipstream-mirror-sim --sharing)
 # Both clusters have deleted a group's next record, and an equal one follows.

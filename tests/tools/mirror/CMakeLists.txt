@@ -1,8 +1,8 @@
 # The program as a mirror between embedded leaders.
-slipstream_python_test(mirror_runs 60 MODULES test_options test_runs test_far.RequestSizeTest)
-slipstream_python_test(mirror_runs_optimized 40 MODULES test_runs LABELS all)
+slipstream_python_test(mirror_runs 70 MODULES test_runs)
+slipstream_python_test(mirror_options 30 MODULES test_options test_far.RequestSizeTest LABELS all)
 slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_translate LABELS all)
-slipstream_python_test(mirror_takeover 8 MODULES test_takeover)
+slipstream_python_test(mirror_takeover 45 MODULES test_takeover LABELS all)
 slipstream_python_test(mirror_surprises 8 MODULES test_far_behind test_weaker_copies LABELS all)
 slipstream_python_test(target_topics 15 MODULES test_target_topics LABELS all)
 slipstream_python_test(mirror_failback 20 MODULES test_failback LABELS all)

@@ -1,5 +1,5 @@
 # `restore` from a backup in a directory, into log dirs and embedded leaders.
-slipstream_python_test(restore_commands 20 MODULES test_to_cluster test_damage test_resume)
+slipstream_python_test(restore_commands 50 MODULES test_to_cluster test_damage test_resume)
 slipstream_python_test(restore_proof 30 MODULES test_proof LABELS all)
 slipstream_python_test(restore_append 30 MODULES test_append test_parts LABELS all)
 slipstream_python_test(restore_append_choice 30 MODULES test_append_choice LABELS all)

@@ -93,9 +93,9 @@ asio::awaitable<void> LinkControl::Serve(std::shared_ptr<LinkControl> self) {
         co_await asio::async_read_until(socket, asio::dynamic_buffer(command, kLineBytesMax), '\n', kAwait);
     if (read_error) continue;
     // Few short lines: they fit into the socket's buffer. A client that disconnects does not end the command.
-    const auto tell = [&socket = socket](const std::string& line) {
+    const auto tell = [&client = socket](const std::string& line) {
       boost::system::error_code ignored;
-      asio::write(socket, asio::buffer(line + "\n"), ignored);
+      asio::write(client, asio::buffer(line + "\n"), ignored);
     };
     const absl::Status result = co_await self->handler_(std::string(absl::StripSuffix(command, "\n")), tell);
     std::string message(result.message());
