@@ -9,6 +9,7 @@
 
 #include "audit/deletion_rules.h"
 #include "fetcher/client/committed_batches.h"
+#include "fetcher/client/partition_error.h"
 #include "log/base/status.h"
 #include "session/admin/ask_at_once.h"
 
@@ -86,7 +87,7 @@ asio::awaitable<absl::Status> ReadHoleAtStart(PartitionReader& source, Partition
 
   const absl::StatusOr<std::optional<Offset>> original =
       co_await ReadFirstOffset(source, at_source, from, CountedRecords::kCommitted);
-  if (absl::IsOutOfRange(original.status())) co_return absl::OkStatus();  // retention has just deleted it
+  if (IsOutsideLog(original.status())) co_return absl::OkStatus();  // retention has just deleted it
   if (!original.ok() || (*original && belongs_into_hole(**original))) log.search.lacking = original;
   co_return absl::OkStatus();
 }
@@ -98,6 +99,11 @@ asio::awaitable<void> SearchHolesAtStarts(AuditedCluster& source, AuditedCluster
   std::vector<UncompactedLog*> suspects;
   const auto search = [&](size_t i) -> asio::awaitable<absl::Status> {
     const TopicPartition partition{logs[i].topic->copy_name, logs[i].index};
+    if (IsOutsideLog(logs[i].search.copy_read)) {  // retention has raised the log start since it was listed
+      const absl::StatusOr<Offset> start = co_await copy.reader().StartOf(partition);
+      if (start.ok()) logs[i].copy.start = *start;
+    }
+
     const absl::StatusOr<std::optional<Offset>> first = co_await copy.reader().OffsetAt(partition, Timestamp{0});
     if (first.ok() && *first > logs[i].copy.start) suspects.push_back(&logs[i]);
     logs[i].search = {.copy_read = first.status()};

@@ -10,6 +10,7 @@
 
 #include "log/base/topic_partition.h"
 #include "log/base/trouble.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 
@@ -33,5 +34,8 @@ inline absl::Status WithoutPartition(const absl::Status& error, const TopicParti
   const auto bare = error.GetPayload(PartitionPayloadOf(partition));
   return bare ? absl::Status(error.code(), std::string(*bare)) : error;
 }
+
+// Returns true if a PartitionReader has failed because the offset has left the log, as after retention.
+inline bool IsOutsideLog(const absl::Status& read) { return KafkaErrorOf(read) == KafkaError::kOffsetOutOfRange; }
 
 }  // namespace slipstream

@@ -5,6 +5,7 @@ import shutil
 import socket
 
 from tests.support.api_keys import DESCRIBE_CONFIGS, LIST_GROUPS, LIST_OFFSETS, METADATA
+from tests.support.client import EARLIEST
 from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from tests.support.record_batches import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 from tests.support.troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC
@@ -134,6 +135,20 @@ class ClustersGateTest(GateTestCase):
         self.mirror()
         self.replace_newest("target", size)
         self.assertIn("others have written at their offsets", self.mirror(expected=EXIT_DIVERGENCE).stderr)
+
+    def test_retention_during_the_check_raises_no_alarm(self):
+        def delete_before_search_by_time(call):
+            response = call.forward()
+            if all(found["time"] <= 0 for topic in response["topics"] for found in topic["partitions"]):
+                return response
+            for side in self.source, self.target:
+                side.delete_records("orders", 0, 3)
+            return call.forward()
+
+        self.mirror("--group", ".*")
+        self.target.proxy.rules = {LIST_OFFSETS: delete_before_search_by_time}
+        self.assertEqual(self.gate(), {})
+        self.assertEqual(self.target.offset("orders", 0, EARLIEST), 3)
 
     def test_a_compacted_copy_fails_unless_its_source_is_compacted_too(self):
         def compact(name):

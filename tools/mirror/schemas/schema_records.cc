@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "fetcher/client/committed_batches.h"
+#include "fetcher/client/partition_error.h"
 #include "log/base/status.h"
 #include "session/admin/ask_at_once.h"
 #include "tools/mirror/mirror_config.h"
@@ -61,7 +62,7 @@ asio::awaitable<absl::Status> SampleSchemasFrom(PartitionReader& source, const S
   batches.ExpectEndAt(end);
   while (from < end) {
     const absl::StatusOr<const CommittedBatch*> batch = co_await batches.Next();
-    if (absl::IsOutOfRange(batch.status())) break;  // retention has just deleted it
+    if (IsOutsideLog(batch.status())) break;  // retention has just deleted it
     if (!batch.ok() || *batch == nullptr) co_return batch.status();
     SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords(visit));
     from = (*batch)->view.last_offset() + 1;
