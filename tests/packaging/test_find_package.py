@@ -19,7 +19,7 @@ message(STATUS "found: ${slipstream_FOUND}")
 
 
 class FindPackageTest(unittest.TestCase):
-    def configure(self, how, *flags, **environment):
+    def configure(self, how, *flags, built_with="GNU", **environment):
         """Returns the exit code and what CMake says, in a project that looks for an installed Slipstream."""
         work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         package = work / "prefix/lib/cmake/slipstream"
@@ -28,6 +28,7 @@ class FindPackageTest(unittest.TestCase):
             shutil.copy(FILES / name, package)
         for name in ("slipstreamCTargets.cmake", "slipstreamFollowerTargets.cmake", "slipstreamTargets.cmake"):
             (package / name).touch()  # they only name the libraries
+        (package / "slipstreamCompiler.cmake").write_text(f"set(slipstream_compiler {built_with})")
         (work / "CMakeLists.txt").write_text(PROJECT % how)
         run = subprocess.run(["cmake", "-S", work, "-B", work / "build", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={work}/prefix", *flags],
                              env={**os.environ, **environment}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -51,3 +52,8 @@ class FindPackageTest(unittest.TestCase):
         code, told = self.configure("REQUIRED", PKG_CONFIG_LIBDIR="/nonexistent")
         self.assertEqual(code, 1, told)
         self.assertIn("slipstream needs liburing, which pkg-config does not find", told)
+
+    def test_another_compiler_gets_a_warning_only_for_the_engine(self):
+        for how, warns in ("REQUIRED", True), ("REQUIRED COMPONENTS replicas", False):
+            code, output = self.configure(how, built_with="Clang")
+            self.assertEqual((code, "Use one compiler for both" in output), (0, warns), output)

@@ -57,7 +57,7 @@ TEST_F(EmbeddedOperationTest, CountersFollowRecordsAndReplicas) {
   EXPECT_EQ(broker(2).counters().followers, 1);
 
   EXPECT_THAT(broker(2).Stop(state_.partition), Succeeds());
-  const auto waiting = StartAppend(1, BatchOf("b"), {.timeout = kLong});
+  [[maybe_unused]] const auto waiting = StartAppend(1, BatchOf("b"), {.timeout = kLong});
   EXPECT_TRUE(Eventually([&] { return broker(1).counters().waiting_appends == 1; }));
   state_.isr = {1};
   ++state_.partition_epoch;
