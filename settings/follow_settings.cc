@@ -364,7 +364,9 @@ Setting& AddExcludeProperty(PropertyTable& table, std::string& patterns) {
 Setting& AddAcceptKeysProperty(PropertyTable& table, std::string& patterns) {
   return table
       .AddText("accept.keys",
-               "compacted topics for which to silence the warning that the copy may have missed tombstones", patterns)
+               "turn off, for these compacted topics, the warning that tombstones may have expired before they were "
+               "copied, so that deleted keys may remain in the copy",
+               patterns)
       .RepeatedFlag("--accept-keys")
       .Holds(ValueKind::kTopics)
       .Variable(VariableUse::kCostsData);
@@ -405,8 +407,8 @@ void AddBootstrapTimeoutProperty(PropertyTable& table, std::chrono::milliseconds
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
   table
       .AddInt32(bounded::kNumReplicaFetchers,
-                "fetcher threads per leader. If this is not set, follow adds threads while it catches up. If it is 1, "
-                "join adds threads on a network with high latency",
+                "fetcher threads per leader. If this is not set, `follow` adds threads while it catches up. If the "
+                "value is 1, `join` adds threads on a network with high latency",
                 fetcher.num_replica_fetchers)
       .Live();
   table.AddBytes(bounded::kReplicaFetchMinBytes, "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);

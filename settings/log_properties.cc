@@ -101,7 +101,8 @@ void AddLogProperties(PropertyTable& table, LogConfig& log) {
   table.AddDuration(bounded::kProducerIdExpirationMs, "how long the state of an idle producer is kept",
                     log.producer_id_expiration);
   table.AddChoice("log.write.mode",
-                  "how segments are written; auto: without the page cache while catching up, else buffered",
+                  "how segment files are written; auto: bypass the page cache while catching up, otherwise write "
+                  "through the page cache",
                   {{"auto", WriteMode::kAuto},
                    {"direct", WriteMode::kDirect},
                    {"dontcache", WriteMode::kUncached},
@@ -158,10 +159,10 @@ void AddReplicaLagProperty(PropertyTable& table, std::chrono::milliseconds& lag_
 }
 
 void AddCleanerProperties(PropertyTable& table, CompactionLimits& limits) {
-  table.AddBytes(bounded::kLogCleanerDedupeBufferSize, "memory for the keys of one round of compaction",
-                 limits.dedupe_buffer_bytes);
+  table.AddBytes(bounded::kLogCleanerDedupeBufferSize,
+                 "memory for the log cleaner's map of keys in one round of compaction", limits.dedupe_buffer_bytes);
   table
-      .AddRatio("log.cleaner.io.buffer.load.factor", "maximum load factor of the buffer for the keys of a compaction",
+      .AddRatio("log.cleaner.io.buffer.load.factor", "maximum load factor of the log cleaner's dedupe buffer",
                 limits.load_factor)
       .Accepts("above 0 and below 1");
   AddInterval(table, bounded::kLogCleanerBackoffMs, "time between two checks for logs to compact", limits.backoff);

@@ -288,7 +288,7 @@ void CheckFlagsBefore(const CLI::App& subcommand, const CLI::App& parent, const 
 }
 
 void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
-  CLI::App* const follow = app.add_subcommand("follow", "copy topics of a cluster into a log dir");
+  CLI::App* const follow = app.add_subcommand("follow", "copy topics of a cluster to local disk, as a Kafka log dir");
   AddFollowFlags(*follow, chosen.follow);
   follow->footer(kFollowExamples + SettingsHelp(DescribeFollowSettings()));
   follow->callback([&chosen] { ChooseCopy(chosen, chosen.follow, RunFollow); });
@@ -298,7 +298,7 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   mirror->footer(kMirrorExamples + MirrorSettingsHelp());
   const CLI::App& promote =
       AddCommand<PromoteFlags>(*mirror, chosen,
-                               {"promote", "end a link, and let the target's brokers lead the copied topics",
+                               {"promote", "end a --mode link copy, and make the topics writable on the target",
                                 kPromoteExamples, AddPromoteFlags, RunPromote, kAlways});
   const CLI::App& translate =
       AddCommand<TranslateFlags>(*mirror, chosen,
@@ -331,7 +331,7 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
       *backup, chosen,
       {"list", "show the restore points of a backup", kListBackupExamples, AddListBackupFlags, RunListBackup, kAlways});
   AddCommand<PruneFlags>(*backup, chosen,
-                         {"prune", "delete old restore points, and the data that only they need", kPruneExamples,
+                         {"prune", "delete a backup's expired restore points and unused data", kPruneExamples,
                           AddPruneFlags, RunPrune, kAlways});
   AddCommand<BackupKeyFlags>(*backup, chosen,
                              {"key", "add, list or remove the keys of an encrypted backup", kBackupKeyExamples,
@@ -353,9 +353,9 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
 
 void AddServingCommands(CLI::App& app, CommandLine& chosen) {
   const std::string of_lead = SettingsHelp(DescribeLeadSettings());
-  CLI::App& lead = AddCommand<LeadFlags>(
-      app, chosen,
-      {"lead", "serve a log dir to Kafka clients", kLeadExamples + of_lead, AddLeadFlags, RunLead, kNever});
+  CLI::App& lead = AddCommand<LeadFlags>(app, chosen,
+                                         {"lead", "run a broker that serves a log dir to Kafka clients",
+                                          kLeadExamples + of_lead, AddLeadFlags, RunLead, kNever});
   AddLogFlags(lead, chosen.log);
 
   const std::string of_join =

@@ -44,7 +44,9 @@ inline constexpr char kPropertyOfTwoClusters[] =
 
 // REQUIRES: the command has --on-gap.
 inline void AddAcceptGapsFlag(CLI::App& command, std::function<void()> accept) {
-  command.add_flag_callback("--accept-gaps", std::move(accept), "same as --on-gap continue")
+  command
+      .add_flag_callback("--accept-gaps", std::move(accept),
+                         "continue if the source deleted records before they were read; same as --on-gap continue")
       ->excludes(command.get_option("--on-gap"));
 }
 

@@ -84,7 +84,8 @@ absl::Status PrintSettings(const std::vector<const CLI::Option*>& own_flags,
 
 void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
                       const std::function<void(std::function<absl::Status()>)>& choose) {
-  CLI::App* const config = app.add_subcommand("config", "show the settings that a command would use, and their origin");
+  CLI::App* const config =
+      app.add_subcommand("config", "show the settings that a command would use, and where each is set");
   config->require_subcommand(1);
   config->footer(kConfigFooter);
   // Adds `config NAME` with the flags of `slipstream NAME`, none of them required. `own_flags`: those that neither

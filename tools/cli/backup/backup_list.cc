@@ -206,12 +206,14 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
 void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
   flags.backup.use = BackupUse::kPrune;
   AddBackupReaderFlags(command, flags.backup);
-  AddGivenFlag(command, "--keep", "how long to keep restore points, such as 30d (default: the backup's --keep)",
-               flags.backup.given);
+  AddGivenFlag(
+      command, "--keep",
+      "how long to keep restore points, such as 30d (default: the --keep value that `slipstream backup` ran with)",
+      flags.backup.given);
   command
       .add_option("--grace", flags.grace,
-                  "delay between marking a restore point and deleting it; 0 deletes at once (default: 1d, or 7d if "
-                  "more than half of the restore points are marked)")
+                  "how long expired restore points stay marked for deletion before a later prune deletes them; 0 "
+                  "deletes at once (default: 1d, or 7d if more than half of all restore points are marked)")
       ->check(Parses(ParseGrace));
   command.add_flag("--dry-run", flags.dry_run, "say what would be deleted, and change nothing");
 }

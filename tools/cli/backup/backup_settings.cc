@@ -61,7 +61,7 @@ void AddBackupGapProperty(PropertyTable& table, bool& accepts_gaps) {
   table
       .Add("gap.policy",
            "continue: with --until, exit with code 0 instead of 5 if the source deleted records before they were "
-           "copied. A backup never stops at a gap",
+           "backed up. With or without this setting, the backup continues after the lost records",
            set, [&accepts_gaps] { return accepts_gaps ? "continue" : ""; })
       .Accepts("continue")
       .Flag("--on-gap");
@@ -72,7 +72,7 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
   BackupConfig& backup = settings.backup;
   AddBrokersProperty(table, written.bootstrap_servers);
   table
-      .AddText("to", "where to store the backup: s3://BUCKET/PREFIX or a directory; each cluster needs its own",
+      .AddText("to", "where to store the backup: s3://BUCKET/PREFIX or a directory; use one location per cluster",
                settings.location)
       .Flag("--to")
       .Flag(kLocationArgument);
@@ -84,37 +84,43 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
       .Holds(ValueKind::kPatterns)
       .RepeatedFlag("--group");
   AddRunProperties(table, settings.run);
-  table.Declared("until").help = "caught-up: stop once a new restore point is stored";
+  table.Declared("until").help = "caught-up: exit once a new restore point is stored";
   AddBackupGapProperty(table, backup.accepts_gaps);
-  table.AddDuration({"interval.ms", {100, SettingBounds::kDay}}, "time between two restore points", backup.interval)
+  table
+      .AddDuration({"interval.ms", {100, SettingBounds::kDay}},
+                   "how often to save a restore point (a point in time to restore to)", backup.interval)
       .Flag("--interval");
   AddKeepProperty(table, backup.keep);
   table
       .AddBool("recopy.compacted",
-               "copy compacted partitions again once per --keep period, so that deleted keys also leave the backup",
+               "back up compacted partitions in full once per --keep period, so that keys deleted in the source "
+               "eventually disappear from the backup too",
                backup.recopies_compacted)
       .Flag("--recopy-compacted");
   AddPeriodProperty(table, "scrub.ms",
-                    "verify every object of the backup once per this period, such as 30d; by default (-1) never",
+                    "check the backup's stored files for corruption, reading each file once in this period, such as "
+                    "30d; by default (-1) never",
                     backup.scrub)
       .Flag("--scrub");
   table.AddAlias("scrub", "scrub.ms");
   table
-      .AddBytes({"spool.bytes", {8 << 20, int64_t{16} << 30}},
-                "memory limit for records that are not uploaded yet; one object uses at most a sixth of this",
-                backup.spool_bytes)
+      .AddBytes(
+          {"spool.bytes", {8 << 20, int64_t{16} << 30}},
+          "memory limit for records that are not uploaded yet; each uploaded file is at most a sixth of this size",
+          backup.spool_bytes)
       .Flag("--spool");
   AddThreadsProperty(table, backup.threads);
   AddThrottleProperty(table, backup.bytes_per_second);
   table
       .AddBool("only.writer",
-               "confirm that no other backup process writes to this location; needed for object stores that ignore "
-               "If-None-Match",
+               "confirm that no other backup process writes to this location; needed for object stores without "
+               "conditional writes (If-None-Match)",
                backup.is_only_writer)
       .Flag("--only-writer")
       .Variable(VariableUse::kCostsData);
   table
-      .AddBool("recheck", "verify all objects of the backup at startup, and copy damaged records again",
+      .AddBool("recheck",
+               "verify all stored files of the backup at startup, and copy damaged records from the cluster again",
                backup.rechecks)
       .Flag("--recheck");
   table

@@ -154,10 +154,11 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       ->delimiter(',')
       ->check(NotEmpty())
       ->check(NotNegative());
-  CLI::Option* const group = AddListFlag(command, "--group", flags.groups,
-                                         "regular expression for consumer groups whose offsets are restored (default: "
-                                         "all, but no offsets of renamed topics)")
-                                 ->check(NotEmpty());
+  CLI::Option* const group =
+      AddListFlag(command, "--group", flags.groups,
+                  "regular expression for consumer groups whose offsets are restored (default: all groups, but without "
+                  "their offsets for topics that are restored under another name)")
+          ->check(NotEmpty());
   CLI::Option* const accepts_gaps =
       command.add_flag("--accept-gaps", flags.accepts_gaps, "restore even if some records are missing or damaged");
   command
@@ -170,15 +171,16 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       "--dry-run", flags.dry_run,
       "show what would be restored and what it costs; downloads records only for --append and time ranges");
   CLI::Option* const check =
-      command.add_flag("--check", flags.check, "download and check everything, but write nothing")
+      command.add_flag("--check", flags.check, "download and verify the backed-up data, but restore nothing")
           ->excludes(log_dir)
           ->excludes(target);
   AddMaxAgeFlag(command, flags.age_max)->needs(check);
-  CLI::Option* const scrub = AddTextFlag(command, "--scrub", flags.scrub,
-                                         "verify a daily share of all objects instead of one restore point, so that "
-                                         "daily runs cover the backup in this period, such as 30d")
-                                 ->check(Parses(ParseScrubPeriod))
-                                 ->needs(check);
+  CLI::Option* const scrub =
+      AddTextFlag(command, "--scrub", flags.scrub,
+                  "with --check, verify a different part of the backup's files each day instead of one restore point; "
+                  "with 30d, daily runs verify the whole backup in 30 days")
+          ->check(Parses(ParseScrubPeriod))
+          ->needs(check);
   for (const char* flag : {"--at", "--exclude", "--partition", "--group", "--accept-gaps", "--on-gap", "--dry-run"})
     scrub->excludes(command.get_option(flag));
   AddPathFlag(command, "--target-config", flags.target_config, "client properties file for the target (TLS, SASL)")
@@ -197,26 +199,25 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       ->excludes(group)
       ->needs(target);
   CLI::Option* const acls = command.add_flag("--acls", flags.acls, "also restore the topics' ACLs")->needs(target);
-  CLI::Option* const applies_retention =
-      command
-          .add_flag("--apply-retention", flags.applies_retention,
-                    "give restored topics their old retention; the target then deletes older records")
-          ->needs(target);
+  CLI::Option* const applies_retention = command
+                                             .add_flag("--apply-retention", flags.applies_retention,
+                                                       "apply the original retention settings to the restored topics; "
+                                                       "the target then deletes records beyond that retention")
+                                             ->needs(target);
   command
       .add_flag("--append", flags.appends,
-                "append the missing records to an existing topic, while its producers keep running")
+                "append the backup's records that an existing topic lacks; the topic's producers can keep running")
       ->needs(target)
       ->needs(topic)
       ->excludes(group)
       ->excludes(acls)
       ->excludes(applies_retention);
   AddRangeFlags(command, flags, target);
-  CLI::Option* const last_deletion =
-      command
-          .add_flag(
-              "--last-deletion", flags.takes_last_deletion,
-              "append only the records lost in the topic's most recent deletion, even if older records are missing too")
-          ->needs(command.get_option("--append"));
+  CLI::Option* const last_deletion = command
+                                         .add_flag("--last-deletion", flags.takes_last_deletion,
+                                                   "with --append, restore only the records that the topic lost most "
+                                                   "recently, even if the topic also lacks older records")
+                                         ->needs(command.get_option("--append"));
   for (const char* flag : {"--at", "--from-time", "--to-time", "--from-offset", "--to-offset"})
     last_deletion->excludes(command.get_option(flag));
   int64_t unlimited = kUnlimitedRate;

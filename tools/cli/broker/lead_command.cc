@@ -30,8 +30,8 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
   AddLeaderProperties(table, options.log);
   table.AddBool("delete.topic.enable", "false: clients may not delete topics", options.delete_topic_enable);
   table.AddInt32({"num.partitions", {1, kNewPartitionsMax}},
-                 "partitions of a new topic, if the client does not say how many; in a cluster the process with "
-                 "--controller decides",
+                 "default number of partitions of a new topic; in a cluster, the value of the process that runs with "
+                 "--controller applies",
                  options.num_partitions);
   AddCleanerProperties(table, options.compaction);
   AddServerSecurity(table, written, options.security.sasl.session_lifetime);
@@ -45,7 +45,8 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
                     "in a cluster: a broker that sends no heartbeat for this long counts as dead",
                     cluster.broker_session_timeout);
   table.AddInt32({"offsets.retention.minutes", {1, INT32_MAX}},
-                 "how long a consumer group without members keeps its committed offsets; a commit may say otherwise",
+                 "how long a consumer group without members keeps its committed offsets; retention_time_ms in an "
+                 "OffsetCommit request overrides this setting",
                  cluster.offsets_retention_minutes);
   table.AddDuration({"group.min.session.timeout.ms", {0, INT32_MAX}},
                     "consumers with a shorter session.timeout.ms cannot join a group",
@@ -54,7 +55,8 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
                     "consumers with a longer session.timeout.ms cannot join a group",
                     options.groups.session_timeout_max);
   table.AddDuration({"group.initial.rebalance.delay.ms", {0, INT32_MAX}},
-                    "how long the first member of a group waits for others", options.groups.initial_rebalance_delay);
+                    "how long the first rebalance of a new consumer group waits for more members",
+                    options.groups.initial_rebalance_delay);
   table.AddByteRate("follower.replication.throttled.rate",
                     "in a cluster: rate limit, such as 50MB/s, for the replicas in a topic's "
                     "follower.replication.throttled.replicas; in-sync replicas are not throttled",
@@ -219,15 +221,17 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   AddTextFlag(command, "--advertise", flags.advertise,
               "HOST:PORT that clients connect to, one per listener (default: the --listen address; required if that is "
               "0.0.0.0)");
-  AddListFlag(command, "--generate", flags.generate,
-              "TOPIC:PARTITIONS:BYTES: write generated records to a topic before serving it, such as demo:4:1GB; "
-              "may be repeated");
-  command.add_option("--generate-batch-bytes", options.generate_options.batch_bytes, "size of a generated batch")
+  AddListFlag(
+      command, "--generate", flags.generate,
+      "TOPIC:PARTITIONS:BYTES: write test records to a topic before serving it, such as demo:4:1GB; may be repeated");
+  command
+      .add_option("--generate-batch-bytes", options.generate_options.batch_bytes,
+                  "size of each record batch that --generate writes")
       ->transform(Size())
       ->capture_default_str();
   command
       .add_option("--generate-epochs", options.generate_options.epochs,
-                  "number of leader epochs among the generated records")
+                  "number of leader epochs in the test records that --generate writes")
       ->capture_default_str();
   AddListFlag(
       command, "--cut", flags.cut,
@@ -238,7 +242,7 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   AddListFlag(command, "--property", flags.properties, "a setting as KEY=VALUE; --help-all lists the settings");
   AddPathFlag(command, "--config", flags.config, "properties file with settings; --property overrides the file");
   command.add_flag("--controller", options.cluster.is_controller,
-                   "start a cluster of lead processes, with this process as the controller");
+                   "start a cluster of `lead` brokers, with this broker as the controller");
   AddTextFlag(command, "--join", flags.join, "join the cluster whose controller listens at this HOST:PORT");
   command
       .add_option("--broker-id", options.cluster.broker_id, "with --join: the id of this broker, unique in the cluster")

@@ -178,10 +178,11 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
   command
       .add_option("--on-gap", flags.on_gap,
                   "what to do if records were deleted before they were read; stop: exit with code 5; continue: skip "
-                  "the lost records (default). An explicit continue also skips damaged parts of a backup")
+                  "the lost records (default). Passing --on-gap continue also skips damaged parts of a backup")
       ->transform(OneOf({"stop", "continue"}));
   AddAcceptGapsFlag(command, [&flags] { flags.on_gap = "continue"; });
-  AddTextFlag(command, "--isolation-level", flags.isolation_level, "same as isolation.level");
+  AddTextFlag(command, "--isolation-level", flags.isolation_level,
+              "read_committed or read_uncommitted, as in the consumer setting isolation.level");
   AddListFlag(command, "--property,--formatter-property", flags.formatter_properties,
               "output format setting as KEY=VALUE; --help-all lists the settings");
   AddListFlag(command, "--consumer-property,--command-property", flags.consumer_properties,

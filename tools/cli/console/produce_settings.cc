@@ -81,7 +81,8 @@ void AddBatchProperties(PropertyTable& table, ProducerConfig& config) {
   table.AddDuration(bounded::kLingerMs, "how long a batch waits for more records", config.linger).Flag("--timeout");
   table.AddBytes(bounded::kBufferMemory, "memory limit for unacknowledged records", config.buffer_memory)
       .Flag("--max-memory-bytes");
-  table.AddBytes(bounded::kMaxRequestSize, "maximum size of a request, and so of a record", config.max_request_size);
+  table.AddBytes(bounded::kMaxRequestSize, "maximum size of a request, which also limits the size of a record",
+                 config.max_request_size);
   table
       .AddChoice("compression.type", "compression of batches",
                  {{"none", Compression::kNone},
@@ -91,7 +92,7 @@ void AddBatchProperties(PropertyTable& table, ProducerConfig& config) {
                   {"zstd", Compression::kZstd}},
                  config.compression)
       .Flag(kCompressionFlag);
-  table.AddBool("partitioner.ignore.keys", "choose partitions without looking at the keys",
+  table.AddBool("partitioner.ignore.keys", "ignore record keys when choosing partitions",
                 config.partitioner_ignore_keys);
 }
 
@@ -126,9 +127,9 @@ std::map<std::string, std::string> ProducerShortcuts() {
 
 PropertyTable ReaderProperties(LineFormat& lines, std::string& null_marker) {
   PropertyTable table;
-  table.AddBool("parse.key", "a line begins with the record's key", lines.parse_key);
+  table.AddBool("parse.key", "each input line begins with the record's key", lines.parse_key);
   AddSeparator(table, "key.separator", "text between key and value; by default a tab", lines.key_separator);
-  table.AddBool("parse.headers", "a line begins with headers, such as a:1,b:2", lines.parse_headers);
+  table.AddBool("parse.headers", "each input line begins with headers, such as a:1,b:2", lines.parse_headers);
   AddSeparator(table, "headers.delimiter", "text after the headers; by default a tab", lines.headers_delimiter);
   table.AddText("headers.separator", "text between two headers", lines.headers_separator).Holds(ValueKind::kVerbatim);
   table.AddText("headers.key.separator", "text between a header's key and value", lines.headers_key_separator)
@@ -201,14 +202,14 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
       ->needs(command.get_option("--from-log-dir"));
   command.add_flag("--skip-open-transactions", flags.skips_open_transactions,
                    "skip transactions that are still open in the log dir, and write the records after them; use this "
-                   "only if the log dir gets no more records");
+                   "flag only if nothing writes to the log dir anymore");
   AddListFlag(command, "--property,--reader-property", flags.reader_properties,
               "input format setting as KEY=VALUE; --help-all lists the settings");
   AddListFlag(command, "--producer-property,--command-property", flags.producer_properties,
               "producer setting as KEY=VALUE; --help-all lists the settings");
   command.add_option("--config,--producer.config,--command-config", flags.config,
                      "client properties file, including TLS and SASL; --producer-property overrides the file");
-  command.add_flag("--dry-run", flags.dry_run, "check the lines, or list the log dir's partitions, and write nothing");
+  command.add_flag("--dry-run", flags.dry_run, "parse stdin, or list the partitions of --from-log-dir; send nothing");
   AddFormatFlag(command, flags.format);
   command.add_flag("--sync", flags.sync, "wait for each record's acknowledgement before sending the next record");
   for (const auto& [flag, property] : ProducerShortcuts()) {

@@ -146,14 +146,16 @@ std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
   }
   for (CLI::Option* const option : unused) command.remove_option(option);
   command.get_option("--source")->description("same as --bootstrap-server");
-  command.get_option("--target")->description("HOST:PORT of one or more brokers; plans a mirror to this cluster");
+  command.get_option("--target")->description("HOST:PORT of the target's brokers; plans a migration to that cluster");
   command.get_option("--target-config")
       ->description(
-          "client properties file for the target; with --mode link, the server.properties with which the link joins "
-          "the target");
-  command.get_option("--mode")->description("produce: plan a mirror; link: check a link");
+          "client properties file for the target; with --mode link, the server.properties for joining the target as a "
+          "broker");
+  command.get_option("--mode")->description(
+      "which `mirror --mode` to check; produce: write to the target as a producer; link: join the target as a broker "
+      "and keep the offsets");
   command.get_option("--group")->description(
-      "regular expression for consumer groups to list, or whose offsets the mirror copies; may be repeated");
+      "regular expression for consumer groups to list, or to include in the migration plan; may be repeated");
   command.get_option("--replication-factor")->description("replication factor of new topics at the target");
   return replaced;
 }
@@ -241,12 +243,12 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
       command.get_option("--log-dir")->description("check the disk of this log dir; may be repeated");
   const std::vector<CLI::Option*> of_mirror = AddPlanFlags(command, flags.mirror);
   AddListFlag(command, "--property", options.properties,
-              "a setting of follow as KEY=VALUE; with --target, a client setting as for mirror");
+              "a setting of `follow` as KEY=VALUE; with --target, a client setting (target.KEY=VALUE for the target)");
   AddSettingFlags(command, table, options.given, {"--topic"});
   command.get_option("--topic")->description("regular expression for topics to check (default: all)");
-  CLI::Option* const config =
-      AddTextFlag(command, "--config", options.config,
-                  "properties file of a client, follow, a mirror or a backup; checks what that file would run");
+  CLI::Option* const config = AddTextFlag(
+      command, "--config", options.config,
+      "properties file of a Kafka client, `follow`, `mirror` or `backup`; checks the setup that the file describes");
   AddFormatFlag(command, flags.format);
   command
       .add_flag("-L,--list", flags.list, "list the cluster's topics with their sizes, and its groups with their lag")

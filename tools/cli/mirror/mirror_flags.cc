@@ -10,20 +10,23 @@
 namespace slipstream {
 
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
-  AddPathFlag(command, "--target-config", flags.target_config, "the server.properties that the link was started with")
+  AddPathFlag(command, "--target-config", flags.target_config,
+              "the server.properties that `mirror --mode link` was started with")
       ->required();
   CLI::Option* const without_source =
       command.add_flag("--without-source", flags.without_source,
-                       "promote although the source is lost; records that were not copied yet are missing");
-  AddListFlag(
-      command, "--topic", flags.topics,
-      "regular expression for the topics to promote, while the link keeps copying the other topics; may be repeated")
+                       "make the topics writable on the target although the source cluster is lost; the target will "
+                       "lack records that were not copied yet");
+  AddListFlag(command, "--topic", flags.topics,
+              "regular expression for the topics to make writable on the target; `mirror --mode link` keeps copying "
+              "the other topics; may be repeated")
       ->excludes(without_source)
       ->check(NotEmpty());
   AddListFlag(command, "--excuse", flags.excused,
-              "accept a difference in this item, and promote anyway: topic:NAME, settings:TOPIC, "
+              "promote even if source and target differ in this item: topic:NAME, settings:TOPIC, "
               "partition:TOPIC-NUMBER, group:NAME or schemas:SUBJECT; may be repeated");
-  command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
+  command.add_flag("--dry-run", flags.dry_run,
+                   "check whether the topics can be promoted and print what would be done, but change nothing");
 }
 
 void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
@@ -36,9 +39,9 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
   CLI::Option* config = AddPathFlag(command, "--config", flags.config,
                                     "MirrorMaker 2 properties file (clusters, A->B.enabled, A->B.topics, ...); all "
                                     "enabled flows run; SIGHUP reloads the file");
-  command.add_flag(
-      "--failback", flags.failback,
-      "with --mode link: copy back to the old source after `promote`, and resume the topics that it still has");
+  command.add_flag("--failback", flags.failback,
+                   "with --mode link, after a failover with `promote`: copy new records back to the original cluster, "
+                   "into the topics that still exist there");
   AddTextFlag(command, "--source", flags.source, "HOST:PORT of one or more brokers to copy from, separated by commas")
       ->excludes(config);
   AddTextFlag(command, "--target", flags.target, "HOST:PORT of one or more brokers to copy to, separated by commas")
@@ -46,8 +49,8 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
   AddPathFlag(command, "--source-config", flags.source_config, "client properties file for the source (TLS, SASL)")
       ->excludes(config);
   AddPathFlag(command, "--target-config", flags.target_config,
-              "client properties file for the target; with --mode link, the server.properties with which the link "
-              "joins the target")
+              "client properties file for the target; with --mode link, the server.properties for joining the target "
+              "as a broker")
       ->excludes(config);
   AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters)->excludes(config);
   flags.reader = VariableReader::kRun;

@@ -131,23 +131,26 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
   AddPathFlag(command, "--target-config", flags.target_config, "client properties file for the target (TLS, SASL)");
   AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters);
   AddTextFlag(command, "--topic", flags.topic,
-              "source topic of offsets that name no topic, such as Flink's partition:0,offset:42");
+              "source topic to assume for input offsets without a topic name, such as Flink's partition:0,offset:42");
   AddTextFlag(command, "--topic-prefix", flags.topic_prefix,
-              "the mirror's --topic-prefix; the output uses the topic names of the target");
+              "the --topic-prefix that `mirror` runs with; the output uses the topic names of the target");
   AddRenameFlag(command, flags.renames);
-  CLI::Option* const config = AddPathFlag(
-      command, "--config", flags.config,
-      "the mirror's properties file; if it has several flows, choose one with --source NAME and --target NAME");
+  CLI::Option* const config = AddPathFlag(command, "--config", flags.config,
+                                          "the mirror's properties file; if the file has several source->target flows, "
+                                          "choose a flow with --source NAME and --target NAME");
   for (const char* replaced : {"--source-config", "--target-config", "--property", "--topic-prefix", "--rename"})
     config->excludes(command.get_option(replaced));
   command
-      .add_flag("--without-source", flags.without_source,
-                "do not connect to the source in the --config file, because it is lost")
+      .add_flag(
+          "--without-source", flags.without_source,
+          "do not connect to the source cluster named in the --config file; use this flag if that cluster is lost")
       ->needs(config);
   command.add_flag(
       "--allow-repeats", flags.allows_repeats,
       "if the exact offset is unknown, print an earlier offset instead of failing; the consumer then reads duplicates");
-  command.add_option("--timeout", flags.timeout, "how long to wait until the mirror has copied up to an offset")
+  command
+      .add_option("--timeout", flags.timeout,
+                  "how long to wait if `mirror` has not yet copied the records up to an input offset")
       ->check(TimeLimitCheck())
       ->capture_default_str();
 }

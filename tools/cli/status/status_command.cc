@@ -113,9 +113,10 @@ bool ShowsFailure(const nlohmann::json& status) {
 void AddControlCommands(CLI::App& app, ControlFlags& flags,
                         const std::function<void(std::function<absl::Status()>)>& choose) {
   const auto add_http = [&flags](CLI::App& command) {
-    AddTextFlag(command, "--http", flags.http, "the --http address of the running program");
-    AddPathFlag(command, "--config", flags.config,
-                "properties file of the running program, from which its `http` address is read");
+    AddTextFlag(command, "--http", flags.http, "HOST:PORT that the running Slipstream process got as --http");
+    AddPathFlag(
+        command, "--config", flags.config,
+        "properties file of the running Slipstream process; its `http` setting gives the address to connect to");
   };
   CLI::App* const status =
       app.add_subcommand("status", "show the state of a running mirror, follow, backup, lead or join");
@@ -123,13 +124,13 @@ void AddControlCommands(CLI::App& app, ControlFlags& flags,
   status->add_flag("--all", flags.all, "list every partition and group");
   AddFormatFlag(*status, flags.format);
   status->footer(
-      "Example:\n  slipstream status --http 127.0.0.1:8080\n\nThe exit code is 1 if a partition has failed, "
-      "or the audit has found the copy incomplete.");
+      "Example:\n  slipstream status --http 127.0.0.1:8080\n\nThe exit code is 1 if a partition has failed, or the "
+      "periodic comparison with the source found the copy incomplete.");
   status->callback([&flags, choose] { choose([&flags] { return RunStatusCommand(flags); }); });
   for (const std::string action : {"pause", "resume"}) {
     CLI::App* const command = app.add_subcommand(
         action, action == "pause" ? "pause topics of a running mirror"
-                                  : "resume paused topics of a running mirror, and retry failed ones");
+                                  : "resume paused topics of a running mirror, and retry failed topics");
     add_http(*command);
     command->footer(absl::StrCat("Example:\n  slipstream ", action, " --http 127.0.0.1:8080 --topic 'orders.*'\n"));
     AddListFlag(*command, "--topic", flags.topics,

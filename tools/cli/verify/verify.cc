@@ -172,57 +172,64 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
               "the original: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX, a backup (s3://BUCKET/PREFIX or a directory), "
               "or a broker's log dirs separated by commas, which may be in use");
   AddPathFlag(command, "B", flags.b,
-              "the copy, written like A. TOPIC-REGEX applies to both sides, and matches internal topics only if it "
-              "begins with __");
-  AddTextFlag(command, "--bootstrap-server", flags.source, "HOST:PORT of one or more brokers, in place of A");
-  AddTextFlag(command, "--target", flags.target, "HOST:PORT of one or more brokers, in place of B");
-  AddListFlag(command, "--topic", flags.topics,
-              "regular expressions that match whole topic names in A, separated by commas; may be repeated")
+              "the copy, in the same format as A. TOPIC-REGEX applies to both sides, and matches internal topics only "
+              "if it begins with __");
+  AddTextFlag(command, "--bootstrap-server", flags.source,
+              "HOST:PORT of the original cluster's brokers, instead of argument A");
+  AddTextFlag(command, "--target", flags.target, "HOST:PORT of the brokers that have the copy, instead of argument B");
+  AddListFlag(
+      command, "--topic", flags.topics,
+      "regular expressions that match whole topic names in the original (A), separated by commas; may be repeated")
       ->check(NotEmpty());
   AddExcludeFlag(command, flags.options.exclude);
   command
-      .add_option("--max-lag", flags.options.lag_max,
-                  "exit with code 4 if one side is behind the other by more than this many offsets (default: no limit)")
+      .add_option(
+          "--max-lag", flags.options.lag_max,
+          "exit with code 4 if the copy or the original lags by more than this many offsets (default: no limit)")
       ->check(NotNegative());
   command.add_flag("--records", flags.options.records,
-                   "compare records instead of batches, ignoring offsets, as a mirror's copy needs (default with a "
-                   "mirror's file); in compacted topics, compare the last value of each key. With a backup, download "
-                   "and compare its records, not only sizes and offsets");
+                   "compare records instead of batches, ignoring offsets; needed for topics copied by `mirror` "
+                   "(default with its --config file). In compacted topics, compare each key's last value. For a "
+                   "backup, download and compare the records, not only sizes and offsets");
   command
       .add_option("--threads", flags.options.threads,
                   "number of threads that compare the records of two clusters; by default (0) threads are added under "
                   "load, up to the CPU limit")
       ->check(CLI::Range(0, 64));
-  CLI::Option* const complete = command.add_flag(
-      "--complete", flags.options.complete,
-      "check that B has all topics, partitions, settings and group offsets of A, and exit with code 4 if not; "
-      "compares no records unless --records is added");
+  CLI::Option* const complete =
+      command.add_flag("--complete", flags.options.complete,
+                       "check that the copy has all topics, partitions, settings and group offsets of the original, "
+                       "and exit with code 4 if not; compares no records unless --records is added");
   AddListFlag(command, "--group", flags.options.groups,
               "regular expression for consumer groups to check; may be repeated (default with --complete and two "
               "clusters: all groups of these topics)")
       ->check(NotEmpty());
-  command.add_flag("--acls", flags.options.acls, "also check that B has the ACLs that a mirror or a restore copies")
+  command
+      .add_flag("--acls", flags.options.acls,
+                "also check that the target has the ACLs that `mirror --acls` or `restore --acls` copies")
       ->needs(complete);
   AddVerifiedRegistries(command, complete, flags.options);
   AddListFlag(command, "--excuse", flags.options.excused,
-              "accept a difference in topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME, schemas:SUBJECT "
-              "or acls; NAME may be *; may be repeated")
+              "do not fail for a difference in this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, "
+              "group:NAME, schemas:SUBJECT or acls; NAME may be *; may be repeated")
       ->check([](const std::string& item) { return std::string(CheckExcuse(item).message()); });
-  AddTextFlag(command, "--topic-prefix", flags.topic_prefix, "prefix that topic names have in B but not in A");
+  AddTextFlag(command, "--topic-prefix", flags.topic_prefix,
+              "prefix that topic names have in the copy (B) but not in the original (A)");
   AddRenameFlag(command, flags.renames);
   CLI::Option* const config = AddListFlag(command, "--config", flags.configs,
-                                          "properties file of a mirror or a backup, which replaces A and B; or a "
-                                          "client properties file (a second --config is for B)")
+                                          "properties file of `mirror` or `backup`, instead of arguments A and B; or a "
+                                          "client properties file (a second --config is for the copy)")
                                   ->check(NotEmpty());
   AddPathFlag(command, "THIRD", flags.third, "")->group("");
   command.parse_complete_callback([&command, config, &flags] {
     TakeSecondConfig(command, *config, flags);
     if (!flags.options.source_registry.empty()) flags.options.exclude.emplace_back(kSchemasTopic);
   });
-  AddTextFlag(command, "--source-config", flags.source_config, "client properties file for A");
-  AddTextFlag(command, "--target-config", flags.target_config, "client properties file for B");
+  AddTextFlag(command, "--source-config", flags.source_config, "client properties file for the original cluster (A)");
+  AddTextFlag(command, "--target-config", flags.target_config,
+              "client properties file for the cluster that has the copy (B)");
   AddListFlag(command, "--property", flags.properties,
-              "client setting for the first cluster as KEY=VALUE, or for B as target.KEY=VALUE");
+              "client setting for the first cluster as KEY=VALUE, or for the copy's cluster as target.KEY=VALUE");
   AddAtFlag(command, flags.options.at);
   AddMaxAgeFlag(command, flags.age_max);
   AddStoreFlags(command, flags.store);

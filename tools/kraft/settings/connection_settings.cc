@@ -104,7 +104,7 @@ std::string WarnIfNoClientCanConnect(const ConnectionSettings& settings) {
 void AddConnectionProperties(PropertyTable& table, ConnectionSettings& settings) {
   AddLimit(table, {"max.connections", {0, kUnlimited}},
            "maximum number of client connections, at most half of the open-file limit; at the maximum, a new "
-           "connection replaces the longest idle one. The prefix listener.name.NAME. limits one listener",
+           "connection replaces the longest idle connection. Add the prefix listener.name.NAME. to limit one listener",
            settings.limits.connections_max);
   AddLimit(table, {"max.connections.per.ip", {0, kUnlimited}},
            "maximum number of connections from one IP address; further connections are closed",
@@ -115,8 +115,8 @@ void AddConnectionProperties(PropertyTable& table, ConnectionSettings& settings)
       [&settings](absl::string_view text) { return SetOverrides(text, settings.limits.per_ip_override); },
       [&settings] { return absl::StrJoin(settings.limits.per_ip_override, ",", absl::PairFormatter(":")); });
   AddLimit(table, {"max.connection.creation.rate", {1, kUnlimited}},
-           "maximum number of new connections per second; further connections wait. The prefix listener.name.NAME. "
-           "limits one listener",
+           "maximum number of new connections per second; further connections wait. Add the prefix listener.name.NAME. "
+           "to limit one listener",
            settings.limits.new_per_second_max);
   table.AddDuration("connections.max.idle.ms", "close connections that are idle for this long; -1: never",
                     settings.idle_max);

@@ -55,10 +55,10 @@ constexpr std::array<const char*, 5> kWithoutEffect = {
 // Also accepts the numbers that only Kafka does: 0, and its default of 2^63 - 1.
 void AddThrottledRate(PropertyTable& table, const std::string& side, int64_t& rate) {
   const std::string prefix = side + ".replication.throttled.";
-  Setting& setting = table.AddByteRate(
-      prefix + "rate",
-      absl::StrCat("rate limit for the replicas in a topic's ", prefix, "replicas, unless kafka-configs has set one"),
-      rate);
+  Setting& setting = table.AddByteRate(prefix + "rate",
+                                       absl::StrCat("rate limit for the replicas in a topic's ", prefix,
+                                                    "replicas, unless a rate was set with kafka-configs"),
+                                       rate);
   setting.set = [&rate, with_unit = setting.set](absl::string_view value) {
     return absl::SimpleAtoi(value, &rate) && rate >= 0 ? absl::OkStatus() : with_unit(value);
   };
@@ -131,7 +131,9 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
                     member.replicas.client.socket_connection_setup_timeout);
   table.AddBytes("replica.socket.receive.buffer.bytes", "size of the TCP receive buffer; -1: the kernel tunes the size",
                  member.replicas.client.socket_receive_buffer_bytes);
-  for (const char* const name : kWithoutEffect) table.AddText(name, "accepted, without effect", written.without_effect);
+  for (const char* const name : kWithoutEffect)
+    table.AddText(name, "accepted for compatibility with Kafka's server.properties, but ignored",
+                  written.without_effect);
   table.AddInt32("num.recovery.threads.per.data.dir", "threads per log dir that load partitions at startup",
                  settings.logs.num_recovery_threads);
   table.AddInt32("min.insync.replicas", "minimum size of the ISR for writes with acks=all",

@@ -135,8 +135,8 @@ void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
       .check = CheckTopicPrefix;
   table
       .AddText("topics.rename",
-               "rename topics on the target, as OLD=NEW or 'prod-(.*)=$1'; the first matching rule applies, and only "
-               "other topics get the topic prefix",
+               "rename topics on the target, as OLD=NEW or 'prod-(.*)=$1'; the first matching rule applies; the topic "
+               "prefix applies only to topics that match no rule",
                flow.renames)
       .RepeatedFlag("--rename")
       .Variable(VariableUse::kNamed)
@@ -151,7 +151,7 @@ void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
   table
       .AddInt32({"replication.factor", {1, 32'767, -1}},
                 "replication factor of new topics on the target; by default (-1) the target's "
-                "default.replication.factor applies, and a link uses up to 3 replicas",
+                "default.replication.factor applies, and --mode link uses up to 3 replicas",
                 flow.replication_factor)
       .Flag("--replication-factor")
       .Variable(VariableUse::kNamed);
@@ -167,7 +167,8 @@ void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
   // MirrorMaker's files often have a group.id, which is that of Kafka Connect.
   table
       .AddText("mirror.group.id",
-               "mirrors with the same group id share the partitions, and take over when one mirror fails",
+               "mirror processes with the same group id share the partitions, and take over the partitions of a "
+               "process that fails",
                config.group_id)
       .Flag("--group-id")
       .Variable(VariableUse::kNamed)
@@ -196,24 +197,25 @@ void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& confi
                 [&config](absl::string_view text) { return ReadGapChoices(text, config); })
       .RepeatedFlag("--on-gap");
   AddTopicPatterns(table, "follow.deletes",
-                   "topics, such as '.*-repartition', in which the target deletes the records that the source has "
-                   "deleted; gaps do not stop these topics",
+                   "in these topics, such as '.*-repartition', delete records from the target once the source has "
+                   "deleted them; copying continues even if the source deleted records that were not copied yet",
                    config.purged)
       .RepeatedFlag("--follow-deletes");
   AddAcceptKeysProperty(table, flow.accept_keys);
   AddTopicPatterns(table, "repair.keys",
-                   "compacted topics in which to delete keys from the target whose tombstones the mirror has missed; "
-                   "--dry-run lists these keys",
+                   "in these compacted topics, delete keys from the target that the source has deleted, but whose "
+                   "tombstones expired before they were copied; --dry-run lists these keys",
                    config.repaired_keys)
       .RepeatedFlag("--repair-keys")
       .Variable(VariableUse::kCostsData)
       .NotForLinks(
           ", whose copies keep the source's offsets. If the source still has the topic and --source is the right "
           "cluster, delete the topic at the target: the link copies it again");
-  AddTopicPatterns(table, "confirm.direction",
-                   "confirm that the target has the copy of these topics, not the original; --follow-deletes and "
-                   "--repair-keys need this once if no mirror has recorded the direction",
-                   config.confirmed_copies)
+  AddTopicPatterns(
+      table, "confirm.direction",
+      "confirm that source and target are not swapped for these topics; needed once before --follow-deletes or "
+      "--repair-keys delete from the target, unless an earlier mirror run recorded which cluster has the original",
+      config.confirmed_copies)
       .RepeatedFlag("--confirm-direction")
       .Variable(VariableUse::kCostsData)
       .NotForLinks();
@@ -227,8 +229,8 @@ void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& confi
       .NotForLinks()
       .warn = WarnOfStartPlaces;
   AddParsedText(table, "uncopied.dir",
-                "directory where a failback saves the records that never reached the standby; by default 'uncopied' in "
-                "the service's state directory, or in the working directory",
+                "directory where a failback saves the old primary cluster's records that were not copied before the "
+                "failover; by default 'uncopied' in the systemd service's state directory, or in the working directory",
                 [&config](absl::string_view path) {
                   config.uncopied_dir = ExpandHome(path);
                   return absl::OkStatus();
@@ -257,10 +259,10 @@ void AddFlowNames(PropertyTable& table, WrittenFlow& flow) {
   AddFlowSwitch(table, "replication.policy.internal.topic.separator.enabled",
                 "whether MirrorMaker's internal topics use replication.policy.separator too; false: they use a dot",
                 flow.own_topics_have_separator);
-  AddClusterAlias(
-      table, "source.cluster.alias",
-      "alias of the source in the names of copied topics; may be empty; default: the source's name in clusters",
-      flow.source_alias);
+  AddClusterAlias(table, "source.cluster.alias",
+                  "alias of the source in the names of copied topics; may be empty; default: the source's name in the "
+                  "setting `clusters`",
+                  flow.source_alias);
   AddClusterAlias(table, "target.cluster.alias",
                   "alias of the target; topics with this prefix are not copied back to the target", flow.target_alias);
 }
@@ -277,8 +279,8 @@ void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig&
   table.AddAlias("config.properties.blacklist", "config.properties.exclude");
   table
       .AddText("use.defaults.from",
-               "whose broker defaults apply to settings that a source topic does not set itself: source or target; by "
-               "default the target's, but with at least the source's retention",
+               "which cluster's broker defaults apply to settings that a source topic does not override: source or "
+               "target; by default the target's defaults apply, but retention is at least as long as on the source",
                flow.defaults_from)
       .Live();
 }
@@ -299,9 +301,10 @@ void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
   AddTargetOptions(table, flow, config);
   AddRegistryOptions(table, config);
   AddLossOptions(table, flow, config);
-  AddThrottleProperty(table, config.bytes_per_second).Live().help += "; applies to each flow separately";
-  AddMemoryProperty(table, config.limits).help += "; applies to each flow separately";
-  AddThreadsProperty(table, config.limits.threads).NotForLinks().help += "; applies to each flow separately";
+  AddThrottleProperty(table, config.bytes_per_second).Live().help += "; applies to each source->target flow separately";
+  AddMemoryProperty(table, config.limits).help += "; applies to each source->target flow separately";
+  AddThreadsProperty(table, config.limits.threads).NotForLinks().help +=
+      "; applies to each source->target flow separately";
 }
 
 }  // namespace
@@ -355,7 +358,7 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
   config.commit_group_offsets = false;  // MirrorMaker's defaults
   config.copy_acls = true;
   PropertyTable table;
-  AddFlowSwitch(table, "enabled", "run this flow, as in east->west.enabled=true", flow.enabled);
+  AddFlowSwitch(table, "enabled", "copy in this direction, as in east->west.enabled=true", flow.enabled);
   AddMirrorOptions(table, flow, config);
   table
       .AddText("groups.exclude", "regular expression for consumer groups whose offsets are not copied",
@@ -385,8 +388,7 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
   AddFlowSwitch(table, "emit.heartbeats.enabled", "write MirrorMaker's heartbeats topic",
                 config.mirror_maker.heartbeats);
   AddBootstrapTimeoutProperty(table, flow.bootstrap_timeout);
-  table.AddBytes("consumer.fetch.max.bytes", "maximum size of a fetch response; 0: the mirror chooses",
-                 flow.fetch_bytes_max);
+  table.AddBytes("consumer.fetch.max.bytes", "maximum size of a fetch response; 0: automatic", flow.fetch_bytes_max);
   AddRequestSizeProperty(table, "producer.max.request.size", config.limits.produce_bytes);
   return table;
 }
