@@ -68,8 +68,9 @@ void BrokerThreads::ReportStalls() {
     const std::string& path = paths_[log_dir].native();
     const bool is_stalled = writer.TimeWithoutProgress() > LogWriter::kStallMin;
     if (is_stalled && stalled_.insert(log_dir).second)
-      notice_(absl::StrCat("log dir ", path,
-                           " takes no writes, and its partitions wait; check whether its disk is frozen or failing"));
+      notice_(absl::StrCat(
+          "log dir ", path,
+          " is not completing writes, so its partitions are blocked; check whether its disk is frozen or failing"));
 
     const bool has_stall_ended = !is_stalled && stalled_.erase(log_dir) > 0;
     if (has_stall_ended && !log_dir->offline()) notice_(absl::StrCat("log dir ", path, " takes writes again"));

@@ -183,8 +183,9 @@ void ReplicaManager::SetMinIsr(HostedPartition& hosted) {
   const int32_t relied_on = replicas_.at(partition).state.min_isr;
   const int32_t before = std::exchange(hosted.min_isr, std::max(own, relied_on));
   if (relied_on > own && relied_on != before)
-    Warn(partition, absl::StrCat(" has min.insync.replicas=", relied_on, " by its state, although its settings say ",
-                                 own, "; call Configure with the same number"));
+    Warn(partition, absl::StrCat(" has min.insync.replicas=", relied_on,
+                                 " in the controller's partition state, although its settings say ", own,
+                                 "; call Configure with the same number"));
 }
 
 asio::awaitable<void> ReplicaManager::Configure(std::string topic) {

@@ -29,7 +29,7 @@ std::vector<FollowedReplicas::State> ReplicaManager::FollowedStates() const {
     if (!AwaitsRoom(state.snapshot.partition)) continue;
     state.snapshot.state = PartitionState::kFailed;
     state.snapshot.cause = TroubleKind::kDiskFull;
-    state.reason = "a write to its log has failed; it is followed again once its log dir has room and can be written";
+    state.reason = "a write to its log has failed; replication resumes once its log dir has room and can be written";
   }
   return states;
 }

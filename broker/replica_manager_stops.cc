@@ -127,7 +127,7 @@ KafkaError ReplicaManager::CheckTopic(const AssignedPartition& state) {
   if (const HostedTopic* const topic = catalog_.Find(partition.topic); topic != nullptr && !is_known) id = topic->id;
   if (id.IsZero() || state.topic_id.IsZero() || id == state.topic_id) return KafkaError::kNone;
   return RefuseLog(partition, KafkaError::kInconsistentTopicId,
-                   absl::StrCat("the log dir has one of an earlier topic with this name (id ", id.ToString(),
+                   absl::StrCat("the log dir has a log of an earlier topic with this name (id ", id.ToString(),
                                 "); check that log dir and controller are the right ones, then move its ",
                                 "directory away and start this broker again"));
 }
@@ -164,7 +164,8 @@ bool ReplicaManager::KeepsLaterLog(const StoppedReplica& stop) {
   if (fence == nullptr || !fence->is_log_gone || logs_.Find(stop.partition) == nullptr ||
       stop.leader_epoch != fence->leader_epoch || stop.partition_epoch != fence->partition_epoch)
     return false;
-  Warn(stop.partition, " is kept, since its log came after the first Remove with this state; Delete would delete it");
+  Warn(stop.partition,
+       " is kept, since its log was created after the first Remove with this state; Delete would delete it");
   return true;
 }
 

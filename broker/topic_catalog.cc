@@ -77,7 +77,7 @@ absl::Status TopicCatalog::AssignIds() {
     const auto [other, added] = by_id_.try_emplace(topic->id, topic.get());
     if (!added)
       return absl::FailedPreconditionError(absl::StrCat("topics ", other->second->name, " and ", name,
-                                                        " have one topic id, ", topic->id.ToString(),
+                                                        " have the same topic id, ", topic->id.ToString(),
                                                         "; is one a copy of the other?"));
   }
   return absl::OkStatus();

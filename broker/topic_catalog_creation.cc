@@ -165,8 +165,9 @@ asio::awaitable<void> TopicCatalog::TakeBack(Making& topic, IoQueue& queue) {
   (void)co_await queue.DoBlocking(remove);
 
   if (left.ok()) co_return;
-  topic.status = absl::Status(topic.status.code(),
-                              absl::StrCat(topic.status.message(), "; then, taking the topic back: ", left.message()));
+  topic.status = absl::Status(
+      topic.status.code(),
+      absl::StrCat(topic.status.message(), "; undoing the topic's creation also failed: ", left.message()));
 }
 
 }  // namespace slipstream

@@ -36,8 +36,9 @@ absl::Status CheckMetricName(absl::string_view name, const Topics& others) {
       absl::StrAppend(&beginning, name.substr(at, end - at));
       if (end == name.size()) {
         if (beginning != name && others.contains(beginning))
-          return absl::InvalidArgumentError(absl::StrCat("topic ", name, " collides with topic ", beginning,
-                                                         ": metrics do not tell '.' from '_'; choose another name"));
+          return absl::InvalidArgumentError(
+              absl::StrCat("topic ", name, " collides with topic ", beginning,
+                           ": metric names treat '.' and '_' as the same; choose another name"));
         continue;
       }
       for (const char separator : {'.', '_'}) {

@@ -32,8 +32,8 @@ void BrokerSessions::Excuse(TimePoint now) {
 
 std::string BrokerSessions::ExplainEnd(BrokerId broker, const ControllerContext& context) const {
   if (context.shutting_down.contains(broker)) return absl::StrCat("broker ", broker.value, " has stopped");
-  return absl::StrCat("broker ", broker.value, " is silent for ", timeout_.count(),
-                      " ms: others lead its partitions now");
+  return absl::StrCat("broker ", broker.value, " has sent no heartbeat for ", timeout_.count(),
+                      " ms: other brokers lead its partitions now");
 }
 
 }  // namespace slipstream

@@ -38,7 +38,7 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
     const bool is_new = !files.Exists(member->config_.log_dir / ControllerService::kStateFile);
     if (is_new && !logs.partitions().empty())
       return absl::FailedPreconditionError(
-          absl::StrCat(member->config_.log_dir.native(), " has topics of a broker that ran alone, such as ",
+          absl::StrCat(member->config_.log_dir.native(), " has topics of a standalone broker, such as ",
                        logs.partitions().front().topic, ": a cluster needs a log dir of its own"));
     ControllerServiceConfig controller;
     controller.log_dir = member->config_.log_dir;
@@ -238,7 +238,7 @@ asio::awaitable<absl::Status> ClusterMember::KnowCluster() {
   const Clock::TimePoint end = clock.Now() + std::min(3 * config_.session_timeout, kClusterWaitMax);
   while (!view_.knows_cluster() && !is_leaving_ && clock.Now() < end) co_await pause.For(kClusterCheckInterval);
   if (view_.knows_cluster()) co_return absl::OkStatus();
-  co_return absl::UnavailableError("the controller has not described the cluster yet");
+  co_return absl::UnavailableError("the controller has not sent the cluster's metadata yet");
 }
 
 template <class Request>

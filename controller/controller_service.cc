@@ -90,7 +90,7 @@ ApiError ControllerService::StoreAndSend(std::vector<Controller::Requests> reque
     return state_->Store(context());
   });
   if (!logged.ok())
-    notice_(absl::StrCat("a change of state is not in ", StateChangeLog::kFile, ": ", logged.message()));
+    notice_(absl::StrCat("a state change could not be written to ", StateChangeLog::kFile, ": ", logged.message()));
 
   std::ranges::move(requests, std::back_inserter(unsent_));
   // The brokers must not act on a state that is not stored: a restarted controller would not know of it.
@@ -145,7 +145,7 @@ void ControllerService::OnOutcome(const ReplicaOutcome& outcome) {
   for (const Replica& replica : outcome.deleted) to_send.push_back(controller_.OnReplicaDeleted(replica, true));
   for (const Replica& replica : outcome.failed) {
     notice_(absl::StrCat("broker ", replica.broker.value, " cannot use its log of ", replica.partition.ToString(),
-                         ": others lead the partition"));
+                         ": other brokers lead the partition"));
     to_send.push_back(controller_.OnReplicaFailed(replica));
   }
   for (const Replica& replica : outcome.not_deleted) to_send.push_back(controller_.OnReplicaDeleted(replica, false));
@@ -188,7 +188,7 @@ void ControllerService::Handle(const BrokerRegistrationRequest& request, BrokerR
   response.broker_epoch = live.epoch;
   notice_(absl::StrCat("broker ", broker.value, " is alive on ", live.endpoint.ToString()));
   if (start.comeback == Comeback::kUnclean && !context().ReplicasOn(broker).empty())
-    notice_(absl::StrCat("broker ", broker.value, " may have lost records: its log dir is not that of a clean stop"));
+    notice_(absl::StrCat("broker ", broker.value, " may have lost records: its log dir is not from a clean shutdown"));
   StoreAndSend(controller_.OnBrokerStarted(broker, live, start));
 }
 

@@ -150,7 +150,8 @@ asio::awaitable<void> ClusterMember::SetAside(std::vector<TopicPartition> partit
     if (replicas_->replicas().contains(partition) || logs_.Find(partition) == nullptr) continue;
     const absl::StatusOr<std::filesystem::path> place = logs_.SetAside(partition);
     notice_(absl::StrCat(
-        partition.ToString(), " is not deleted, as the controller means another topic of this name: ",
+        partition.ToString(),
+        " is not deleted, because the controller's request is for another topic with the same name: ",
         place.ok() ? absl::StrCat("it is set aside in ", place->native()) : std::string(place.status().message())));
   }
 }

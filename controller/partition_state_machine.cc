@@ -23,7 +23,7 @@ void PartitionStateMachine::ExplainWait(const TopicPartition& partition) {
   if (away.empty()) return;
   const std::string what = absl::StrCat(
       "has no replica that can lead it now: it waits for broker ", PrintBrokers(away),
-      HasCompleteReplica(leadership) ? ", which has all confirmed records" : ", whose log may be the most complete");
+      HasCompleteReplica(leadership) ? ", which has all acknowledged records" : ", whose log may be the most complete");
   if (std::exchange(waits_[partition], what) != what) Refuse(partition, what.c_str());
 }
 

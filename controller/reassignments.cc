@@ -15,7 +15,7 @@ ApiError Reassignments::Check(const TopicPartition& partition, const Reassignmen
   if (ApiError target = CheckReplicas(change.target, known); !target.ok()) return target;
   for (const BrokerId broker : change.Adding()) {
     if (context_.unassigned.contains({partition, broker}))
-      return {kInvalid, absl::StrCat("broker ", broker.value, " still deletes its old replica; try again later")};
+      return {kInvalid, absl::StrCat("broker ", broker.value, " is still deleting its old replica; try again later")};
   }
   const auto leadership = context_.leadership.find(partition);
   if (leadership == context_.leadership.end()) return {};

@@ -103,7 +103,7 @@ PartitionPlan PlanMorePartitions(const std::string& topic, int32_t count, const 
   if (wanted != nullptr) {
     if (std::ssize(*wanted) == count - there) return PlanAsWanted(*wanted, alive);
     return RefusedPlan(KafkaError::kInvalidReplicaAssignment,
-                       absl::StrCat(count - there, " new partitions, and brokers for ", wanted->size()));
+                       absl::StrCat(count - there, " new partitions, but replica assignments for ", wanted->size()));
   }
 
   const std::vector<BrokerId>& first = context.OriginOf({topic, 0});

@@ -57,13 +57,15 @@ absl::StatusOr<SourceDescription> ReadSourceDescription(FileIo& io, const std::f
   try {
     const nlohmann::json json = nlohmann::json::parse(text);
     if (json.at("format") != kDescriptionFormat)
-      return absl::FailedPreconditionError(absl::StrCat(path.native(), " is from a newer slipstream: use that one"));
+      return absl::FailedPreconditionError(
+          absl::StrCat(path.native(), " is from a newer slipstream: use that release"));
     json.at("topics").get_to(source.topics);
     json.at("groups").get_to(source.groups);
   } catch (const std::exception& error) {
-    return absl::DataLossError(absl::StrCat(path.native(), " cannot be read: ", error.what(),
-                                            "; correct it, or rename it to go on without the source's topic settings "
-                                            "and groups"));
+    return absl::DataLossError(
+        absl::StrCat(path.native(), " cannot be read: ", error.what(),
+                     "; correct it, or rename it to continue without the source's topic settings "
+                     "and groups"));
   }
   return source;
 }

@@ -38,7 +38,8 @@ absl::StatusOr<std::map<std::string, GroupOffsets::OfGroup>> ReadOldOffsets(absl
         absl::SimpleAtoi(words[4], &committed.leader_epoch.value) && absl::CUnescape(words[5], &committed.metadata);
     if (!is_right)
       return absl::DataLossError(
-          absl::StrCat("line ", number, ": '", line, "' is not as the first line says; correct the line or remove it"));
+          absl::StrCat("line ", number, ": '", line,
+                       "' does not have the format shown in the file's first line; correct the line or remove it"));
     partition.topic = std::string(words[1]);
     if (committed.offset < Offset{0}) {
       groups[group].erase(partition);

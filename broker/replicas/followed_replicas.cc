@@ -57,7 +57,7 @@ class FollowedReplicas::Events final : public FetchEvents {
     if (below_high_watermark) {
       notice.severity = NoticeSeverity::kError;
       notice.trouble = TroubleKind::kDiverged;
-      notice.text += ": confirmed records are lost, because its new leader lacks them";
+      notice.text += ": acknowledged records are lost, because its new leader lacks them";
     }
     Say(std::move(notice));
   }

@@ -89,7 +89,7 @@ absl::Status ApplyOperation(const IncrementalAlterableConfig& change, const Topi
   const auto info = std::ranges::find(all, absl::string_view(change.name), &TopicSettingInfo::name);
   if (info == all.end() || info->type != ConfigType::kList)
     return absl::InvalidArgumentError(
-        absl::StrCat(change.name, " is no list that values can be added to or taken from"));
+        absl::StrCat(change.name, " is not a list, so values cannot be appended or subtracted"));
   const auto own = settings.find(change.name);
   const std::vector<std::string> before = SplitList(own != settings.end() ? own->second : info->default_value);
   std::set<std::string> items(before.begin(), before.end());

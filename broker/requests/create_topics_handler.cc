@@ -37,7 +37,7 @@ ApiError CheckAssigned(const CreatableTopic& topic) {
 ApiError CheckCounted(const CreatableTopic& topic, int16_t version) {
   const bool defaults = version >= kDefaultsFromVersion;
   if (topic.num_partitions < 1 && !(topic.num_partitions == -1 && defaults))
-    return {KafkaError::kInvalidPartitions, absl::StrCat(topic.num_partitions, " partitions, at least 1 is wanted")};
+    return {KafkaError::kInvalidPartitions, absl::StrCat(topic.num_partitions, " partitions, at least 1 is required")};
   if (topic.replication_factor != 1 && !(topic.replication_factor == -1 && defaults))
     return {KafkaError::kInvalidReplicationFactor,
             absl::StrCat("replication factor ", topic.replication_factor, ", there is one broker")};
@@ -64,7 +64,7 @@ ApiError CheckMorePartitions(const CreatePartitionsTopic& asked, const HostedTop
                          ": partitions can only be added")};
   if (asked.count - there > room)
     return {KafkaError::kPolicyViolation,
-            absl::StrCat("at most ", kNewPartitionsMax, " partitions are made by one request")};
+            absl::StrCat("at most ", kNewPartitionsMax, " partitions can be created by one request")};
   room -= asked.count - there;
   if (!asked.assignments) return {};
   const bool ours = std::ranges::all_of(*asked.assignments, [](const CreatePartitionsAssignment& assignment) {
@@ -92,7 +92,7 @@ ApiError CheckPartitionsOf(const CreateTopicsRequest& request, int32_t num_parti
   const int64_t partitions = PartitionsOf(request, num_partitions);
   if (partitions <= kNewPartitionsMax) return {};
   return {KafkaError::kPolicyViolation, absl::StrCat("the request asks for ", partitions, " partitions, at most ",
-                                                     kNewPartitionsMax, " are made by one")};
+                                                     kNewPartitionsMax, " can be created by one request")};
 }
 
 TopicSettings SettingsOf(const CreatableTopic& topic) {
@@ -131,7 +131,7 @@ asio::awaitable<void> HandleCreateTopics(const CreateTopicsRequest& request, int
     if (error.ok()) error = CheckNewTopic(topic, version, catalog);
     if (error.ok() && !metric_names.insert(MetricName(topic.name)).second)
       error = {KafkaError::kInvalidTopicException,
-               "collides with another topic of the request: metrics do not tell '.' from '_'"};
+               "collides with another topic of the request: metric names treat '.' and '_' as the same"};
     CreatableTopicResult& answer = response.topics.emplace_back(topic.name);
     SetError(answer, error);
     if (!error.ok()) continue;

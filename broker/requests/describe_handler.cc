@@ -27,7 +27,7 @@ asio::awaitable<absl::Status> HandleDescribeCluster(const MetadataSource& source
   if (request.endpoint_type != EndpointType::kBrokers) {
     const bool is_known = request.endpoint_type == EndpointType::kControllers;
     response.error_code = is_known ? KafkaError::kMismatchedEndpointType : KafkaError::kUnsupportedEndpointType;
-    response.error_message = "slipstream lead has only endpoints of brokers";
+    response.error_message = "slipstream lead has only broker endpoints";
     co_return absl::OkStatus();
   }
   MetadataRequest no_topics = MetadataOfAllTopics();

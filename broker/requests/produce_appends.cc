@@ -194,7 +194,7 @@ bool ProduceHandler::Appends::Admit(BatchWrite& write, const absl::StatusOr<Sequ
     if (error == KafkaError::kNone) return AdmitAsFirst(partition, batch, answer);
     SetError(answer, error);
     if (error == KafkaError::kNotEnoughReplicas)
-      answer.error_message = "the transaction has ended since the batch came";
+      answer.error_message = "the transaction has ended since the batch arrived";
   }
   return false;
 }

@@ -163,7 +163,8 @@ ProduceVerdict CheckProducedRecords(ByteSpan records, int16_t version, int32_t b
                                 : Refuse(KafkaError::kCorruptMessage, walker.status().message());
   }
   const RecordBatchView batch = walker.batch();
-  if (batch.bytes().size() != records.size()) return Invalid("there must be exactly one batch, there is more");
+  if (batch.bytes().size() != records.size())
+    return Invalid("there must be exactly one batch, but there is more data after the first");
   if (records.size() > static_cast<size_t>(batch_bytes_max))
     return Refuse(KafkaError::kMessageTooLarge,
                   absl::StrCat("batch of ", records.size(), " bytes, ", batch_bytes_max, " is the most allowed"));

@@ -18,7 +18,7 @@ constexpr int kSessionParts = 20;
 
 absl::Status CheckClusterConfig(const ClusterConfig& config) {
   if (config.cluster_id.empty())
-    return absl::InvalidArgumentError("cluster_id is empty: it must be that of the brokers");
+    return absl::InvalidArgumentError("cluster_id is empty: it must be the brokers' cluster id");
   if (config.session_timeout < std::chrono::milliseconds(10) || config.session_timeout > std::chrono::hours(24))
     return absl::InvalidArgumentError(
         absl::StrCat("session_timeout is ", config.session_timeout.count(), " ms, it must be 10 ms to 24 hours"));

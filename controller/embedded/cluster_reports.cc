@@ -65,7 +65,7 @@ Verdict ClusterCore::Admit(const Report& report) {
   if (ControllerEpochOf(report.ticket) > context().controller_epoch || !RunsInclude(stored_.runs, report.seen)) {
     if (ahead_.insert(broker).second)
       Notice(absl::StrCat("broker ", broker.value, " is refused: it has seen a newer state of the cluster. Another ",
-                          "controller has taken over, or the store has gone back"));
+                          "controller has taken over, or the controller's store was rolled back"));
     return Verdict::kOutdated;
   }
 
@@ -98,7 +98,7 @@ void ClusterCore::Register(const Report& report, Comeback comeback) {
   const BrokerProfile& profile = report.profile;
   Notice(absl::StrCat("broker ", broker.value, " is alive on ", profile.address));
   if (comeback == Comeback::kUnclean && !context().ReplicasOn(broker).empty())
-    Notice(absl::StrCat("broker ", broker.value, " may have lost records: its log dirs are not those of a clean stop"));
+    Notice(absl::StrCat("broker ", broker.value, " may have lost records: its log dirs are not from a clean shutdown"));
 
   // A process keeps its epoch. So its stop counts as clean even if it never hears of this session.
   const Registration* const last = Find(context().registrations, broker);
@@ -148,7 +148,7 @@ void ClusterCore::TakeFailures(const Report& report) {
   }
 
   if (controller_.OnCannotWrite(in_sync))
-    Notice(ExplainFailures(in_sync, "it leaves the ISR where others can take over"));
+    Notice(ExplainFailures(in_sync, "it leaves the ISR where other replicas can take over"));
   const bool was_noticed = std::exchange(sessions_.at(broker).fails_without_leader, !leaderless.empty());
   if (!was_noticed && !leaderless.empty()) Notice(ExplainFailures(leaderless, "there is no leader"));
 }

@@ -39,7 +39,7 @@ absl::Status CheckProfile(const BrokerProfile& profile) {
     return absl::InvalidArgumentError(
         absl::StrCat("client_address or rack has more than ", BrokerProfile::kTextBytesMax, " bytes"));
   if (profile.incarnation.IsZero() || profile.min_isr < 1 || profile.address.size() > kAddressBytesMax)
-    return absl::InvalidArgumentError("a broker's registration is impossible");
+    return absl::InvalidArgumentError("a broker's registration is invalid");
   return ParseEndpoints(profile.address).status();
 }
 
@@ -67,7 +67,7 @@ absl::Status Image::Check(const Delta& delta) const {
     if (topic == nullptr ? !topics.contains(name.topic) : !topic->has_value())
       return absl::InvalidArgumentError("a partition has no topic");
     if (name.partition < 0 || !IsPossible(*entry))
-      return absl::InvalidArgumentError(absl::StrCat("the state of ", name.ToString(), " is impossible"));
+      return absl::InvalidArgumentError(absl::StrCat("the state of ", name.ToString(), " is invalid"));
   }
   return absl::OkStatus();
 }

@@ -67,16 +67,17 @@ absl::Status MemberCore::ApplyVerdict(const ReplyHead& head) {
       // Its epoch is at least that of the ticket, so it is no replaced controller: its store has gone back.
       if (image_.version > 0 && !dismissed_) Dismiss(MemberPhase::kRefused);
       return absl::AbortedError(
-          "the controller lacks a state that this broker has seen, so the broker has no roles and keeps its logs; "
-          "run a controller with the newest copy of the store");
+          "the controller lacks a state that this broker has seen, so the broker neither leads nor follows, and keeps "
+          "its logs; run a controller with the newest copy of the store");
     case Verdict::kIdInUse:
       return absl::FailedPreconditionError(
           absl::StrCat("broker ", config_.broker.value,
-                       " counts as alive at another address; this process joins once that session has ended"));
+                       " still has a session at another address; this process joins once that session has ended"));
     case Verdict::kReplaced:
       Dismiss(MemberPhase::kReplaced);
       return absl::FailedPreconditionError(
-          absl::StrCat("a newer process is broker ", config_.broker.value, " now, so this one has no roles; stop it"));
+          absl::StrCat("a newer process has registered as broker ", config_.broker.value,
+                       ", so this process neither leads nor follows; stop this process"));
     case Verdict::kLeft: Dismiss(MemberPhase::kLeft); break;
     case Verdict::kStates:
     case Verdict::kOtherCluster: break;

@@ -76,13 +76,13 @@ bool HasPossibleFields(const Reply& reply) {
 template <class Message>
 absl::StatusOr<Message> DecodeFramed(FrameKind kind, absl::string_view name, absl::string_view bytes) {
   const auto refuse = [name](absl::string_view why) {
-    return absl::InvalidArgumentError(absl::StrCat("the message is no ", name, ": ", why));
+    return absl::InvalidArgumentError(absl::StrCat("the message is not a valid ", name, ": ", why));
   };
   const absl::StatusOr<absl::string_view> content = OpenFrame(kind, bytes);
   if (!content.ok()) return refuse(content.status().message());
 
   std::optional<std::tuple<Message>> decoded = DecodeState<Message>(*content);
-  if (!decoded || !HasPossibleFields(std::get<0>(*decoded))) return refuse("a field is impossible");
+  if (!decoded || !HasPossibleFields(std::get<0>(*decoded))) return refuse("a field has an invalid value");
   return std::get<0>(*std::move(decoded));
 }
 

@@ -80,7 +80,8 @@ absl::Status ReadChange(absl::string_view bytes, bool is_snapshot, StoredCluster
 
   const bool has_epoch = change.controller_epoch > 0 && change.controller_epoch < std::numeric_limits<int32_t>::max();
   const bool has_version = change.version > 0 && change.version < kCountMax && !change.run.IsZero();
-  if (!has_epoch || !has_version || change.cluster_id.empty()) return absl::DataLossError("a field is impossible");
+  if (!has_epoch || !has_version || change.cluster_id.empty())
+    return absl::DataLossError("a field has an invalid value");
   const bool follows = change.cluster_id == stored.cluster_id && change.follows == stored.last_run &&
                        change.version == stored.image.version + 1;
   if (!is_snapshot && !follows) return absl::DataLossError("it follows another state than the one before it");

@@ -20,9 +20,11 @@ std::string ReasonToDismiss(KafkaError error) {
   switch (error) {
     case KafkaError::kDuplicateBrokerRegistration: return "another broker has this id, choose a different one";
     case KafkaError::kStaleBrokerEpoch: return "a newer process has taken this broker's id, so stop this one";
-    case KafkaError::kInconsistentClusterId: return "it has begun another cluster since; start it with its old log dir";
+    case KafkaError::kInconsistentClusterId:
+      return "the controller now runs a different cluster; start the controller with its old log dir";
     case KafkaError::kInvalidRegistration:
-      return "its state is older than one that this broker has seen; start it with its newest log dir";
+      return "the controller's state is older than a state that this broker has seen; start the controller with its "
+             "newest log dir";
     default: return "";
   }
 }
@@ -132,7 +134,7 @@ asio::awaitable<absl::Status> ControllerClient::SendHeartbeat(bool want_shut_dow
   SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code == KafkaError::kStaleBrokerEpoch) {
     epoch_ = -1;
-    co_return absl::UnavailableError("the controller took this broker for dead, or has restarted");
+    co_return absl::UnavailableError("the controller has expired this broker's session, or has restarted");
   }
   if (response.error_code != KafkaError::kNone) co_return Refused("heartbeat", response.error_code);
   co_return absl::OkStatus();
@@ -155,7 +157,7 @@ asio::awaitable<void> ControllerClient::BeginControlledShutdown() {
   if (epoch_ < 0 || state_ != Controller::kResponds) co_return;
   const std::unique_ptr<Alarm> limit = config_.clock->MakeAlarm(io_.get_executor());
   limit->Set(config_.clock->Now() + config_.session_timeout, [this] {
-    notice_("the controller does not respond: this broker stops without handing over what it leads");
+    notice_("the controller does not respond: this broker stops without handing over its partition leadership");
     Close();
   });
   (co_await SendHeartbeat(true)).IgnoreError();

@@ -98,7 +98,7 @@ TEST_F(LeaderMetadataTest, Log48_TwoTopicsWithOneIdStopTheStart) {
     ASSERT_TRUE(logs.ok()) << logs.status();
     const absl::Status opened = TopicCatalog::Open(**logs, SystemFileIo(), dir_.path()).status();
     EXPECT_TRUE(absl::IsFailedPrecondition(opened)) << opened;
-    EXPECT_THAT(std::string(opened.message()), testing::HasSubstr("topics a and b have one topic id"));
+    EXPECT_THAT(std::string(opened.message()), testing::HasSubstr("topics a and b have the same topic id"));
     ASSERT_TRUE((*logs)->Close().ok());
   }
   std::filesystem::remove_all(dir_.path() / "b-0");

@@ -87,7 +87,7 @@ TEST_F(ReassignmentsTest, ANewTargetReplacesTheOldOne) {
   EXPECT_TRUE(IsToDelete(requests_, k4));
   EXPECT_TRUE(IsToDelete(requests_, k1));
   EXPECT_EQ(Reassign({{k4}}), KafkaError::kInvalidReplicaAssignment);
-  EXPECT_THAT(why_, HasSubstr("still deletes"));
+  EXPECT_THAT(why_, HasSubstr("is still deleting"));
 }
 
 TEST_F(ReassignmentsTest, WhatCannotBeIsRefusedWithWords) {

@@ -122,7 +122,7 @@ class LostStateTest(ProgramTest):
         self.begin()
         self.stop_followers_and_kill_leader()
         self.start_brokers(2)
-        self.brokers[1].wait_for_output("it waits for broker 3, which has all confirmed records")
+        self.brokers[1].wait_for_output("it waits for broker 3, which has all acknowledged records")
         self.ask_controller(ELECT_LEADERS, 1, int8(1) + array([string("t") + array([int32(0)])]) + int32(30_000))
         self.start_brokers(4)
         self.assert_all_are_kept(isr=[2, 4])
@@ -174,11 +174,11 @@ class LostStateTest(ProgramTest):
     def test_the_controller_starts_from_an_older_copy(self):
         self.begin()
         shutil.copytree(self.dir / "1", self.dir / "older")
-        self.check_that_brokers_stop_with("older", "its state is older than one that this broker has seen")
+        self.check_that_brokers_stop_with("older", "the controller's state is older than a state that this broker has seen")
 
     def test_the_controller_starts_with_an_empty_disk(self):
         self.begin()
-        self.check_that_brokers_stop_with(None, "it has begun another cluster since")
+        self.check_that_brokers_stop_with(None, "the controller now runs a different cluster")
 
     # EL-08
     def test_a_deletion_spares_another_topic_of_that_name(self):

@@ -166,7 +166,8 @@ void BrokerLease::Report(const absl::Status& result) {
   }
   if (result.ok() != lost_) return;
   lost_ = !result.ok();
-  notice_(lost_ ? absl::StrCat("heartbeats: ", result.message(), "; trying again") : "heartbeats: they arrive again");
+  notice_(lost_ ? absl::StrCat("heartbeats: ", result.message(), "; trying again")
+                : "heartbeats: they reach the controller again");
 }
 
 asio::awaitable<void> BrokerLease::KeepRegistered() {

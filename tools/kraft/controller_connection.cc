@@ -70,9 +70,9 @@ asio::awaitable<absl::Status> ControllerConnection::FindActive() {
                      "controller.quorum.voters"));
   // Until a controller has read its metadata, it responds UNSUPPORTED_VERSION.
   if (response.error_code != KafkaError::kNone)
-    co_return absl::UnavailableError(absl::StrCat("controller ", name,
-                                                  " does not describe itself: ", KafkaErrorName(response.error_code),
-                                                  ": ", response.error_message.value_or("")));
+    co_return absl::UnavailableError(absl::StrCat(
+        "controller ", name, " returned an error for DescribeCluster: ", KafkaErrorName(response.error_code), ": ",
+        response.error_message.value_or("")));
   if (!cluster_id_.empty() && response.cluster_id != cluster_id_)
     co_return absl::FailedPreconditionError(
         absl::StrCat("controller ", name, " belongs to cluster ", response.cluster_id, ", this is ", cluster_id_));

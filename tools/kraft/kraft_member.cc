@@ -193,7 +193,7 @@ void KraftMember::StartLease() {
 
 // Before that it would say that no topic exists, and know no ACLs.
 absl::Status KraftMember::MayRespond() const {
-  if (!failure_.ok()) return absl::UnavailableError("this broker stops: the client has to look for another one");
+  if (!failure_.ok()) return absl::UnavailableError("this broker is stopping: the client has to use another broker");
   if (has_seen_registration_) return absl::OkStatus();
   return absl::UnavailableError("the cluster's metadata is not read yet: the client has to try again");
 }
@@ -340,8 +340,8 @@ asio::awaitable<void> KraftMember::Unregister() {
     unregistered = absl::FailedPreconditionError(
         absl::StrCat(KafkaErrorName(response.error_code), ": ", response.error_message.value_or("")));
   if (!unregistered.ok())
-    notice_(absl::StrCat("the cluster still knows broker ", config_.broker.value,
-                         ", which kafka-cluster.sh unregister ", "changes: ", unregistered.message()));
+    notice_(absl::StrCat("could not unregister broker ", config_.broker.value,
+                         " (use kafka-cluster.sh unregister): ", unregistered.message()));
 }
 
 }  // namespace slipstream

@@ -183,8 +183,8 @@ absl::Status MetadataLog::Truncate(Offset end, LeaderEpoch epoch) {
 absl::Status MetadataLog::OnCommittedRecordsMissing() {
   if (has_returned_)
     return absl::FailedPreconditionError(
-        "the controller's metadata went back: it lacks records that it had committed, as after a restore from an older "
-        "copy. All logs are kept; the next start sets those aside that this metadata does not have");
+        "the controller's metadata was rolled back: it lacks records that it had committed, as after a restore from an "
+        "older copy. All logs are kept; the next start sets aside the logs that this metadata does not list");
   BeginAgain();
   controller_epoch_ = LeaderEpoch{0};
   return absl::OkStatus();
@@ -228,7 +228,7 @@ asio::awaitable<absl::Status> MetadataLog::FetchSnapshot(SnapshotId id) {
     const SnapshotPiece& piece = response.topics.front().partitions.front();
     const ByteSpan bytes = piece.unaligned_records.bytes;
     if (bytes.empty() && piece.size > static_cast<int64_t>(content.size()))
-      co_return absl::UnavailableError("the controller sends an empty piece of a snapshot");
+      co_return absl::UnavailableError("the controller sends an empty chunk of a snapshot");
     content.insert(content.end(), bytes.begin(), bytes.end());
     size = piece.size;
   }

@@ -77,10 +77,10 @@ void TransferRequester::Report(const LeaderTransfers& transfers, const absl::Sta
       notice_(absl::StrCat("this standby reorders the replicas of partitions that it would lead, first in topic ",
                            topic.name));
     if (IsInternalTopic(topic.name) && !std::exchange(reported_coordinators_, true))
-      notice_("other brokers get the lead of topics for groups and transactions");
+      notice_("moving leadership of the internal topics for groups and transactions to other brokers");
   }
   if (!result.ok() && !reported_refusal_)
-    notice_(absl::StrCat("the controller has not given the lead to other brokers yet: ", result.message(),
+    notice_(absl::StrCat("the controller has not moved leadership to other brokers yet: ", result.message(),
                          "; trying again"));
   reported_refusal_ = !result.ok();
 }

@@ -63,7 +63,9 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       schemas_(tasks_, config_, notice_),
       audits_(tasks_, notice_),
       source_failure_(notice_, "the source does not respond, nothing new is copied"),
-      target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
+      target_failure_(
+          notice_,
+          "the target does not respond, so the link cannot create topics or hand them over to the target's brokers"),
       wake_(tasks_) {}
 
 Link::~Link() = default;
@@ -326,11 +328,11 @@ void Link::TellOfBegunCutOver() {
     if (parts_.linked.StateOf(name) == LinkState::kPromoting) begun.push_back(name);
   if (parts_.linked.has_cut_over_begun())
     notice_({.severity = NoticeSeverity::kWarning,
-             .text = "a cut-over has begun here: run slipstream mirror promote again to end it"});
+             .text = "a cut-over has begun here: run slipstream mirror promote again to finish it"});
   else if (!begun.empty())
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat("the cut-over of ", NameSomeTopics(begun),
-                                  " has begun: run slipstream mirror promote --topic again to end it")});
+                                  " has begun: run slipstream mirror promote --topic again to finish it")});
 }
 
 void Link::TellOfFinishedTopics() {
@@ -341,7 +343,7 @@ void Link::TellOfFinishedTopics() {
   if (!finished.empty())
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat("the cut-over of ", NameSomeTopics(finished), " is complete, so these topics ",
-                                  "are not copied any more; stop the link unless it has others")});
+                                  "are not copied any more; stop the link unless it copies other topics")});
 }
 
 std::set<std::string> Link::ListCopiedGroups() const {

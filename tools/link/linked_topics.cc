@@ -67,7 +67,7 @@ absl::StatusOr<bool> LinkedTopics::Load(FileIo& io, const std::vector<std::files
     // Each was written while the other's disk was offline.
     if (version.changes == newest->changes && version.content != content_)
       return absl::DataLossError(absl::StrCat(newest->path.string(), " and ", version.path.string(),
-                                              " differ, and none is newer: remove the one that is wrong"));
+                                              " differ, and neither is newer: remove the file that is wrong"));
   }
   return all_have_it;
 }

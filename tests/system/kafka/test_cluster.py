@@ -170,7 +170,7 @@ class JoinTest(ProgramTestCase):
         controller.wait_for_output("broker 2 is alive")
         self.assertEqual(controller.terminate(), EXIT_DONE, str(controller))
         self.start(*lead, self.work / "empty").wait_for_output("listening on")
-        second.wait_for_output("it has begun another cluster since")
+        second.wait_for_output("the controller now runs a different cluster")
         self.assertEqual(second.terminate(), EXIT_DONE, str(second))
         for log_dir, node in (("controller", 1), ("two", 2)):
             self.assert_one_line(EXIT_CANNOT_START, [f"is of node {node}, this is node 3"], "lead", "--log-dir", self.work / log_dir,

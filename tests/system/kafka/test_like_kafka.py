@@ -261,7 +261,8 @@ class MissingDiskTest(LikeKafkaTestCase):
         broker.stop()
         broker.start("--property", setting)
         self.assertEqual(self.ledger.writable(self.topics["alone"], PATIENCE), 1)
-        self.assertIn(f"is given up: partitions that had their only replica there, such as {self.topics['alone']}-0", broker.run.stderr)
+        self.assertIn(f"is treated as permanently lost: partitions that had their only replica there, such as {self.topics['alone']}-0",
+                      broker.run.stderr)
 
 
 class FailingDiskTest(LikeKafkaTestCase):
@@ -371,7 +372,7 @@ class ControllerTest(LikeKafkaTestCase):
         self.assertEqual(ledger.missing_in(ours.kept_log(ours.name), ours.name), [], "after its next start")
 
     def test_its_metadata_is_restored_from_an_older_copy(self):
-        self.change_controller(shutil.copytree, "the controller's metadata went back")
+        self.change_controller(shutil.copytree, "the controller's metadata was rolled back")
 
     def test_it_belongs_to_another_cluster(self):
         def format_again(_copy, metadata):

@@ -104,7 +104,7 @@ class LinkTest(AuthorizedLinkTestCase):
             before[topic] = self.target.driver.consume(topic)
         link = self.link(self.config("careful"), *before, extra=("--failback", "--on-gap", "continue"))
         for topic, records in before.items():
-            link.wait_for_output(f"topic {topic} stays as it is, and with its brokers, because it is no copy")
+            link.wait_for_output(f"topic {topic} stays as it is, on the target's own brokers, because it is not a copy of the source's topic")
             self.assertNotIn(OURS, self.target.driver.describe(topic)[0]["replicas"])
             self.assertEqual(self.target.driver.consume(topic), records)
             for setting in ("min.insync.replicas=2 ", "segment.bytes=1048576 "):
@@ -188,7 +188,7 @@ class PromoteTest(LinkTestCase):
         self.assertEqual(self.target.driver.end_offsets("orphan"), self.driver.end_offsets("orphan"))
         self.assertIn("the cut-over is complete", self.check(EXIT_DONE, *promote).stdout)
         shutil.rmtree(self.work / "gone")
-        self.assertIn("has left no topic of the target without a leader", self.check(EXIT_CANNOT_START, *promote).stderr)
+        self.assertIn("no topic of the target lost its leader", self.check(EXIT_CANNOT_START, *promote).stderr)
         # The source is well: a new link goes on.
         self.driver.produce("orphan", 1000, keys=10, first=1000)
         link = self.link(config, "orphan", extra=("--failback",))
@@ -227,7 +227,7 @@ class PromoteTest(LinkTestCase):
         link = self.link(config, "halved")
         promote = ("mirror", "promote", "--target-config", config, "--without-source")
         refused = self.check(EXIT_RUNTIME, *promote, seconds=55)  # before that wait would end
-        self.assertRegex(refused.stderr, r"nobody can lead halved-\d, .*log dir.* missing or offline.* --topic halved --partition \d")
+        self.assertRegex(refused.stderr, r"no broker can lead halved-\d, .*log dir.* missing or offline.* --topic halved --partition \d")
         for partition, leader in enumerate(self.target.driver.leaders("halved")):
             if leader == -1:
                 self.target.driver.elect_unclean("halved", partition)
@@ -290,7 +290,7 @@ class PromoteTest(LinkTestCase):
         dry_run = ("mirror", "promote", "--target-config", config, "--dry-run")
         wait_until(lambda: self.start(*dry_run).wait() == EXIT_RUNTIME, "the target has noticed it", step=0.5)
         refused = self.check(EXIT_RUNTIME, "mirror", "promote", "--target-config", config)
-        self.assertIn("broker 2 of the target is down or cut off", refused.stderr)
+        self.assertIn("broker 2 of the target is down or unreachable", refused.stderr)
         removed = kafka_script("run", "org.apache.kafka.tools.ClusterTool", "unregister", "--bootstrap-server", self.target.address(1), "--id", 2)
         self.assertIn("no longer registered", removed)  # the tool may have asked ours
         self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)

@@ -72,7 +72,7 @@ class FailbackTest(TopicsTestCase):
         self.promote(config, "billing")
         self.assertNotIn("since the topic was promoted", forth.output)
         east.driver.produce("billing", 3, first=125)  # the note of the first rollback must not excuse these
-        forth.wait_for_output(r"billing-0: the source has got \d records since the topic was promoted")
+        forth.wait_for_output(r"billing-0: the source has received \d records since the topic was promoted")
         self.assertIn("the target has all records of the topics that are promoted now\n", self.promote(config).stdout)
         self.assertEqual(west.driver.end_offsets("billing"), [125])
         self.assertEqual(west.driver.consume("stock"), east.driver.consume("stock"))
@@ -91,9 +91,10 @@ class FailbackTest(TopicsTestCase):
         wait_until(lambda: "a transaction is still open in the target's till-0" in str(self.status_of(back)), lambda: f"the wait of {back}")
         producer.stdin.close()
         self.assertEqual(producer.wait(60), EXIT_DONE)
-        back.wait_for_output(r"is no copy: only the target has committed the transaction of producer \d+ at offset 10 of till-0")
+        back.wait_for_output(r"is not a copy of the source's topic: only the target has committed the transaction "
+                             r"of producer \d+ at offset 10 of till-0")
         self.assertEqual(back.terminate(), EXIT_DONE, str(back))
-        self.assertIn("is no copy: only the target has committed", self.check(EXIT_DONE, *back.args[1:], "--dry-run").stderr)
+        self.assertIn("is not a copy of the source's topic: only the target has committed", self.check(EXIT_DONE, *back.args[1:], "--dry-run").stderr)
 
         mirror = ("mirror", "--source", self.target.bootstrap, "--target", self.cluster.bootstrap, "--topic", "till", "--until", "caught-up",
                   "--uncopied-dir", self.work / "uncopied")

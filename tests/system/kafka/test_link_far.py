@@ -47,7 +47,7 @@ class FarLinkTest(KafkaTestCase):
 
         # A rate throttles nothing until a topic lists its replicas.
         self.configure_broker("--alter", "--add-config", "follower.replication.throttled.rate=1000000")
-        commands = link.wait_for_output(r"broker 1 of the target limits the link.*: (for n in 2 4; .*done)")[1]
+        commands = link.wait_for_output(r"broker 1 of the target is the link's bottleneck.*: (for n in 2 4; .*done)")[1]
         link.wait_for_output(r"0/4 partitions caught up, lag (\d+) \(\1 at the target's brokers\), ETA")
         status = json.loads(self.get("status"))
         self.assertEqual((status["caught_up"], status["failed"], status["lag"]), (0, 0, status["replica_lag"]))
@@ -55,9 +55,9 @@ class FarLinkTest(KafkaTestCase):
         self.assertIn(commands, self.check(EXIT_DONE, "status", "--http", self.page).stdout)
 
         subprocess.run(["sh", "-ec", commands.replace("kafka-configs", f"{shlex.quote(str(KAFKA))} configs")], check=True, timeout=120)
-        link.wait_for_output("limits the link, and has enough fetchers")
+        link.wait_for_output("is the link's bottleneck, although it has enough fetchers")
         self.driver.alter_topic("orders", follower_replication_throttled_replicas="*")
-        link.wait_for_output("limits the link, and is throttled")
+        link.wait_for_output("is the link's bottleneck, and is throttled")
         self.assertNotIn("4/4 partitions caught up", link.stdout)
 
         self.configure_broker("--alter", "--delete-config", "follower.replication.throttled.rate")

@@ -68,7 +68,7 @@ class PlacementTest(TopicsTestCase):
         self.assert_copied("made-narrow")
         self.wait_for_settings("made-narrow", {"retention.ms": "-1", "segment.bytes": None, UNCLEAN: "false"})
         link.wait_for_output("another topic made-wide, with 3 partitions instead of 2")
-        link.wait_for_output("topic made-raced goes back to its brokers")
+        link.wait_for_output("topic made-raced is handed back unchanged to the target's own brokers")
         for topic in ("made-used", "made-raced"):
             link.wait_for_output(f"another topic {topic}, which has had records")
         wait_until(lambda: self.states_of(link) == {"made-narrow": "leading"} | dict.fromkeys(refused, "failed"), lambda: f"{self.states_of(link)}")
@@ -76,7 +76,7 @@ class PlacementTest(TopicsTestCase):
             self.assert_promoted(topic)
             self.wait_for_settings(topic, own | {"min.insync.replicas": None})
         self.assertEqual(self.target.driver.consume("made-raced")[0]["records"], 5)
-        self.assertIn("all those of 3 topics that the target lacks", self.promote(config, extra=("--without-source", "--dry-run")).stdout)
+        self.assertIn("all records of 3 topics that the target lacks", self.promote(config, extra=("--without-source", "--dry-run")).stdout)
         self.promote(config, extra=[word for topic in refused for word in ("--excuse", f"topic:{topic}")])
         self.wait_for_settings("made-narrow", {"retention.ms": str(90 * DAY_MS), "min.insync.replicas": None, UNCLEAN: None})
         self.assertEqual(self.target.driver.consume("made-narrow"), self.driver.consume("made-narrow"))

@@ -20,7 +20,7 @@ class LinkTargetsTest(TopicsTestCase):
         with_other_id = config.with_name("other-id.properties")
         with_other_id.write_text(re.sub(r"node\.id=\d+", "node.id=1", config.read_text()))
         for address, file, findings in ((source, with_other_id, ["this is node 1", "1 is the id of a"]),
-                                        (self.target.bootstrap, config, ["are the same cluster", "is not the one that"])):
+                                        (self.target.bootstrap, config, ["are the same cluster", "is not the topic that"])):
             flags = "--mode", "link", "--source", address, "--target-config", file, "--topic", pattern_of("ours")
             for run in self.check(EXIT_DONE, "doctor", *flags), self.check(EXIT_DONE, "mirror", *flags, "--dry-run"):
                 for finding in findings:

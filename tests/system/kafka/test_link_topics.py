@@ -169,7 +169,7 @@ class PromoteByTopicTest(TopicsTestCase):
         wait_until(lambda: self.states_of(link)["audited-deleted"] == "left_out", "the deleted topic", 90)
 
         lost = self.promote(config, extra=("--without-source", "--dry-run")).stdout
-        self.assertIn("and all those of 1 topic that the target lacks", lost)
+        self.assertIn("plus all records of 1 topic that the target lacks", lost)
         self.assertIn("partition audited-ledger-0: the copy lacks older records", lost)
         self.assertIn("names no item", self.promote(config, extra=("--excuse", "audited-ledger"), expected=EXIT_USAGE).stderr)
         items = ("partition:audited-ledger-0", "topic:audited-taken", "group:rehearsed")
@@ -211,8 +211,8 @@ class PromoteByTopicTest(TopicsTestCase):
         back_config = write_config(self.work, "back", f"127.0.0.1:{self.cluster.port}", OURS)
         back = self.link(back_config, "wave-.*", source=self.target.bootstrap, extra=("--failback", "--group", "slow-reader"))
         back.wait_for_output("leaves topic wave-live alone, because a link still copies it")
-        back.wait_for_output("leaves topic wave-apart alone, because the source has not stored")
-        back.wait_for_output("leaves topic wave-straggling alone, because it is still written to")
+        back.wait_for_output("leaves topic wave-apart alone, because the source has no saved state")
+        back.wait_for_output("leaves topic wave-straggling alone, because producers still write to it")
         back.wait_for_output("1/2 partitions caught up")
         self.driver.stop_load("wave-straggling")
         self.driver.produce("wave-live", 10, first=100)
@@ -221,7 +221,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertIn("partition wave-moved-0: the copy lacks older records", unread.stderr)
         self.target.driver.commit_offset("wave-moved", "slow-reader", 50)
         self.assertRegex(self.promote(back_config, expected=EXIT_RUNTIME).stderr,
-                         r"the topic has no copy \(.*still written to.*\); solve that, or accept it with --excuse topic:wave-straggling")
+                         r"the topic has no copy \(.*still write to it.*\); fix the cause, or accept it with --excuse topic:wave-straggling")
         returned = self.promote(back_config, extra=("--excuse", "topic:wave-straggling")).stdout
         self.assertIn("accepted: partition wave-moved-0: older records were left out on purpose (the target had deleted them before --failback)",
                       returned)
@@ -331,7 +331,7 @@ class PromoteStepsTest(TopicsTestCase):
             self.driver.delete_records(topic, 0, 20)
 
         link = self.link(config, *offsets)
-        link.wait_for_output(f"{passing}-0: passing offsets 10 to 19")
+        link.wait_for_output(f"{passing}-0: skipping offsets 10 to 19")
         for topic in stopping:
             link.wait_for_output(f"{topic}-0 is not mirrored any more: offsets 10 to 19")
         self.promote(config, extra=[word for topic in stopping for word in ("--excuse", f"topic:{topic}")])
@@ -380,7 +380,7 @@ class PromoteStepsTest(TopicsTestCase):
         self.driver.produce("done-second", 1, first=100)
         link = self.link(config, "done-second", extra=("--failback",))
         for flags in (), ("--topic", "done-second"), ("--without-source",):
-            link.wait_for_output("is no copy")
+            link.wait_for_output("is not a copy of the source's topic")
             self.assertIn("the source has records in done-second-0", self.promote(config, extra=flags, expected=EXIT_RUNTIME).stderr)
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
         self.assertEqual(without_controller.wait(), EXIT_CANNOT_START, str(without_controller))
@@ -416,7 +416,7 @@ class StandbyTest(TopicsTestCase):
         self.driver.produce("hid-gap", 12, first=10)
         self.driver.delete_records("hid-gap", 0, 15)
         link = self.link(config, "hid-compacted", "hid-early", "hid-empty", "hid-gap")
-        link.wait_for_output("hid-moved-0: the source has got 4 records since the topic was promoted")
+        link.wait_for_output("hid-moved-0: the source has received 4 records since the topic was promoted")
         link.wait_for_output("compacted earlier at the target than at the source: hid-compacted")
         link.wait_for_output("compacted earlier at the target than at the source: .*hid-early")
         link.wait_for_output("hid-gap-0 is not mirrored any more: .*--on-gap hid-gap=continue")

@@ -134,7 +134,7 @@ class FrozenDiskTest(JoinThreadsTestCase):
                 self.assertTrue(Flood([connection], retry).send(PATIENCE_SECONDS))
                 self.assertRaisesRegex(KafkaError, "has an error", receive, connection, PRODUCE)
             self.use_healthy_log_dir("after the retries")
-            self.members[self.broker].wait_for_output("takes no writes")
+            self.members[self.broker].wait_for_output("is not completing writes")
         self.check_that_nothing_is_lost()
 
     def test_requests_for_the_frozen_disk_wait_in_their_sockets(self):

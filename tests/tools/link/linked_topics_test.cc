@@ -290,7 +290,7 @@ TEST_F(LinkedTopicsOnTwoDisks, TwoThatWereEachChangedWithoutTheOtherAreLeftToThe
   LinkedTopics restarted;
   const absl::Status opened = restarted.Open(SystemFileIo(), log_dirs_);
   EXPECT_TRUE(absl::IsDataLoss(opened)) << opened;
-  EXPECT_NE(opened.message().find("remove the one that is wrong"), std::string::npos) << opened;
+  EXPECT_NE(opened.message().find("remove the file that is wrong"), std::string::npos) << opened;
 }
 
 TEST(LinkedTopics, ADamagedLineIsNamed) {

@@ -17,9 +17,10 @@ constexpr std::chrono::milliseconds kTellAgain{200};
 std::string DescribeLostDisk(const AssignedPartition& replica) {
   const std::string log_dir = "the log dir with directory.id=" + replica.directory.value_or(Uuid()).ToString();
   if (replica.replicas.size() == 1)
-    return absl::StrCat(log_dir, " is given up: partitions that had their only replica there, such as ",
+    return absl::StrCat(log_dir,
+                        " is treated as permanently lost: partitions that had their only replica there, such as ",
                         replica.partition.ToString(), ", begin again at offset 0. Keep its disk out of log.dirs");
-  return absl::StrCat(log_dir, " is missing, and with it logs of this broker, such as that of ",
+  return absl::StrCat(log_dir, " is missing, and with it logs of this broker, such as the log of ",
                       replica.partition.ToString(), ": they are copied again. If a disk is not mounted, stop this ",
                       "broker and mount it; if you have just mounted one, this is the id of its mount point");
 }

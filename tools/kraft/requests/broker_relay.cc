@@ -42,7 +42,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::Borrow
     // Only Kafka's brokers have this API. Another one of ours would pass the request on too, maybe back to this broker.
     if (connection->VersionFor(ApiKey::kAlterReplicaLogDirs, 0, 2).ok()) co_return connection;
     connection->Close();
-    last = absl::UnavailableError("no other broker of Kafka is alive");
+    last = absl::UnavailableError("no other Kafka broker is alive");
   }
   co_return last;
 }

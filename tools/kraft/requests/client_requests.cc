@@ -137,7 +137,7 @@ void DescribeCluster(const ClusterImage& image, BrokerId self, const std::string
                      const DescribeClusterRequest& request, DescribeClusterResponse& response) {
   if (request.endpoint_type != EndpointType::kBrokers) {
     response.error_code = KafkaError::kInvalidRequest;
-    response.error_message = "this is a broker: ask a controller for the controllers";
+    response.error_message = "this is a broker: request controller endpoints from a controller";
     return;
   }
   for (const auto& [id, broker] : image.brokers()) {

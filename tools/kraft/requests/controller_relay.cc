@@ -92,8 +92,8 @@ asio::awaitable<absl::Status> ControllerRelay::Send(ByteSpan asked, const Client
   }
   if (!sent.ok()) co_return sent;
   if (response.error_code != KafkaError::kNone || !response.response_data)
-    co_return absl::FailedPreconditionError(absl::StrCat("the controller refuses requests of clients of this broker: ",
-                                                         KafkaErrorName(response.error_code)));
+    co_return absl::FailedPreconditionError(absl::StrCat(
+        "the controller refuses client requests that this broker forwards: ", KafkaErrorName(response.error_code)));
   frame.splices.clear();
   frame.bytes.assign(kSizeBytes, std::byte{0});
   frame.bytes.insert(frame.bytes.end(), response.response_data->begin(), response.response_data->end());

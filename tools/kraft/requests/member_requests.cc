@@ -96,8 +96,8 @@ absl::Status CheckSize(const ClientRequest& from) {
 }
 
 absl::Status OnlyKafkaResponds(ApiKey api) {
-  return absl::UnavailableError(
-      absl::StrCat(ApiKeyName(api), ": only Kafka's brokers respond, so the client has to look again"));
+  return absl::UnavailableError(absl::StrCat(
+      ApiKeyName(api), ": only Kafka's brokers serve this request, so the client has to find another broker"));
 }
 
 bool GivesValue(const AlterableConfig& change) { return change.value.has_value(); }

@@ -153,8 +153,8 @@ absl::Status Wrong(const auto&... what) { return absl::InvalidArgumentError(absl
 
 // Returns what a broker can do if it cannot serve clients. A link must serve them.
 const char* WayWithoutClients(const Written& written) {
-  return written.is_link ? "A link cannot run with that; a mirror without --mode link needs no broker"
-                         : "With that, this broker can only join with --mode passive";
+  return written.is_link ? "A link cannot run with this setting; a mirror without --mode link needs no broker"
+                         : "With this setting, this broker can only join with --mode passive";
 }
 
 absl::StatusOr<std::vector<Endpoint>> ReadControllers(const Written& written) {
@@ -282,7 +282,8 @@ absl::Status ReadListener(const Written& written, const std::string& name, JoinS
   if (!listen.ok()) return Annotate(listen.status(), "listeners");
   if (!*listen)
     return Wrong("listeners has no ", name,
-                 ", where the other brokers would connect: set inter.broker.listener.name to ", "one that it has");
+                 ", where the other brokers would connect: set inter.broker.listener.name to ",
+                 "a name from listeners");
   const absl::StatusOr<std::optional<Endpoint>> known = FindListener(written.advertised, name);
   if (!known.ok()) return Annotate(known.status(), "advertised.listeners");
   Endpoint advertised = known->value_or(**listen);
@@ -421,7 +422,9 @@ absl::Status Check(const Written& written, JoinSettings& settings) {
   settings.logs.log_dirs.assign(log_dirs.begin(), log_dirs.end());
   for (const std::string& text : SplitList(written.lost_log_dirs)) {
     const absl::StatusOr<Uuid> id = Uuid::Parse(text);
-    if (!id.ok()) return Wrong("lost.directory.ids: '", text, "' is not a directory.id; copy it from the message");
+    if (!id.ok())
+      return Wrong("lost.directory.ids: '", text,
+                   "' is not a directory.id; copy the id from the message about the missing log dir");
     member.lost_log_dirs.ids.push_back(*id);
   }
   SLIP_RETURN_IF_ERROR(settings.compaction.Validate());

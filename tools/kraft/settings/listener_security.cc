@@ -115,9 +115,9 @@ absl::StatusOr<SaslServerConfig> ReadLogins(const WrittenSecurity& of_listener, 
     const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(name);
     absl::Status works;
     if (!mechanism.ok() || !UsesPassword(*mechanism))
-      works = absl::InvalidArgumentError("Slipstream has no such login for clients");
+      works = absl::InvalidArgumentError("Slipstream does not support this SASL mechanism for clients");
     else if (of_listener.contains(absl::StrCat(absl::AsciiStrToLower(name), ".sasl.server.callback.handler.class")))
-      works = absl::InvalidArgumentError("a class of Java checks its passwords (sasl.server.callback.handler.class)");
+      works = absl::InvalidArgumentError("a Java class checks its passwords (sasl.server.callback.handler.class)");
     else if (*mechanism == SaslMechanism::kPlain && !of_listener.contains("plain.sasl.jaas.config"))
       works = absl::InvalidArgumentError("no plain.sasl.jaas.config lists its users");
     else if (*mechanism == SaslMechanism::kPlain)

@@ -57,12 +57,12 @@ absl::StatusOr<PrincipalRules> PrincipalRules::Parse(absl::string_view text) {
       rule.pattern.reset(pcre2_compile(AsPcre(pattern), pattern.size(), PCRE2_UTF | PCRE2_ANCHORED | PCRE2_ENDANCHORED,
                                        &error, &place, nullptr),
                          [](const pcre2_code* code) { pcre2_code_free(const_cast<pcre2_code*>(code)); });
-      if (rule.pattern == nullptr) return wrong(pattern, absl::StrCat("is no pattern: see character ", place));
+      if (rule.pattern == nullptr) return wrong(pattern, absl::StrCat("is not a valid pattern: see character ", place));
     } else if (!absl::ConsumePrefix(&text, "DEFAULT")) {
       return wrong(begin, "is no rule");
     }
     text = absl::StripLeadingAsciiWhitespace(text);
-    if (!text.empty() && !absl::ConsumePrefix(&text, ",")) return wrong(begin, "does not end behind the rule");
+    if (!text.empty() && !absl::ConsumePrefix(&text, ",")) return wrong(begin, "has extra text after the rule");
     text = absl::StripLeadingAsciiWhitespace(text);
   }
   return rules;
@@ -79,9 +79,9 @@ absl::StatusOr<std::string> PrincipalRules::UserOf(const std::string& subject) c
     if (replaced > 0) return std::string(reinterpret_cast<const char*>(user.data()), bytes);
     // Another rule might take the client for somebody else.
     if (replaced < 0)
-      return absl::UnauthenticatedError(absl::StrCat("a rule of ssl.principal.mapping.rules cannot be applied to '",
-                                                     absl::CEscape(subject),
-                                                     "': does it name a group that is not there?"));
+      return absl::UnauthenticatedError(
+          absl::StrCat("a rule of ssl.principal.mapping.rules cannot be applied to '", absl::CEscape(subject),
+                       "': does the rule refer to a capture group that its pattern lacks?"));
   }
   return absl::UnauthenticatedError(
       absl::StrCat("no rule of ssl.principal.mapping.rules matches the certificate of '", absl::CEscape(subject), "'"));

@@ -72,8 +72,8 @@ absl::Status RefuseMistypedProtocol(const std::string& name) {
 absl::Status RefuseMissingLogin(const SecurityConfig& listener, const WrittenSecurity& written) {
   const auto refuse = [](absl::string_view setting, absl::string_view protocols) {
     return absl::InvalidArgumentError(
-        absl::StrCat(setting, " says who may log in, but --listen asks nobody to: begin its address with ", protocols,
-                     ", or remove the setting if everybody may read and write"));
+        absl::StrCat(setting, " configures authentication, but --listen does not require it: begin its address with ",
+                     protocols, ", or remove the setting if everybody may read and write"));
   };
   for (const char* const setting : {"sasl.jaas.config", "sasl.enabled.mechanisms"})
     if (!listener.uses_sasl() && !ValueOf(written, setting).empty())
@@ -167,11 +167,11 @@ absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<Wri
         of_other && absl::EndsWith(key, ".ssl.client.auth") &&
         ReadClientAuth(value).value_or(TlsRole::kServerWithClientId) == TlsRole::kServerWithClientId;
     if ((!asks_for_login || listener.uses_sasl()) && (!asks_for_certificate || listener.uses_tls())) continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat(place, ": ", key, " says who may log in, but --listen asks nobody to: begin its address with ",
-                     asks_for_login ? "SASL_SSL:// or SASL_PLAINTEXT://" : "SSL://",
-                     of_other ? " and write the setting without listener.name.NAME., or remove it" : ", or remove it",
-                     " if everybody may read and write"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        place, ": ", key, " configures authentication, but --listen does not require it: begin its address with ",
+        asks_for_login ? "SASL_SSL:// or SASL_PLAINTEXT://" : "SSL://",
+        of_other ? " and write the setting without listener.name.NAME., or remove it" : ", or remove it",
+        " if everybody may read and write"));
   }
   return absl::OkStatus();
 }
@@ -183,7 +183,7 @@ absl::Status RefuseOpenListener(const std::string& address, const std::vector<Wr
     if (absl::EqualsIgnoreCase(listener, name) && !absl::EqualsIgnoreCase(protocol, "PLAINTEXT"))
       return absl::InvalidArgumentError(
           absl::StrCat("--listen: lead does not read listener.security.protocol.map, so '", address,
-                       "' would let everybody in: begin it with ", protocol, "://"));
+                       "' would accept clients without authentication: begin it with ", protocol, "://"));
   }
   return absl::OkStatus();
 }

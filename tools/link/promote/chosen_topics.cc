@@ -64,7 +64,7 @@ std::vector<std::string> WarnOfGroups(const std::vector<GroupAtSource>& groups, 
     if (group.runs_at_target)
       warn(" has members at the target, so the link cannot copy its offsets in ", NameSomeTopics(moving));
     if (group.has_members)
-      warn(" still has members at the source: what they commit in ", NameSomeTopics(moving),
+      warn(" still has members at the source: the offsets that they commit in ", NameSomeTopics(moving),
            " after the promote is not copied");
     if (!others.empty() && !group.runs_at_target)
       warn(" also reads ", NameSomeTopics(others),

@@ -227,7 +227,7 @@ asio::awaitable<absl::Status> CutOver::GiveAway() {
 
 asio::awaitable<absl::Status> CutOver::WaitForReplicas() {
   const std::function<std::optional<TopicPartition>()> first_not_left = [this] { return FirstNotLeft(); };
-  co_return co_await WaitForAll(first_not_left, "the target has not given it its final replicas");
+  co_return co_await WaitForAll(first_not_left, "the target has not finished reassigning it to its final replicas");
 }
 
 std::optional<TopicPartition> CutOver::FirstNotLeft() const {
@@ -242,7 +242,8 @@ asio::awaitable<absl::Status> CutOver::End() {
       if (!parts_.linked.wanted_replicas().empty()) return parts_.linked.wanted_replicas().begin()->first;
       return FindKeptPartition(parts_.member.image(), parts_.self);
     };
-    const absl::Status left = co_await WaitForAll(first_moving, "it is no copy, and still lacks its final replicas");
+    const absl::Status left = co_await WaitForAll(
+        first_moving, "the link does not copy it, and it is not yet reassigned to its final replicas");
     if (absl::IsCancelled(left)) co_return left;
     if (const std::optional<TopicPartition> alone = FindOnlyInSyncHere(parts_.member.image(), parts_.self))
       co_return absl::UnavailableError(absl::StrCat(
@@ -289,7 +290,7 @@ asio::awaitable<absl::Status> CutOver::ForgetTopics() {
     if (absl::IsCancelled(removed)) co_return removed;
     if (!removed.ok())
       tell_(absl::StrCat("group ", kPromotedGroup,
-                         " still lists the promoted topics, so no link continues them: ", removed.message()));
+                         " still lists the promoted topics, so no link will resume copying them: ", removed.message()));
   } else if (!parts_.linked.promoted().empty()) {
     SLIP_CO_RETURN_IF_ERROR(parts_.linked.BecomeReleased(names));
     if (const absl::Status stored = co_await SyncNotes(); !stored.ok())

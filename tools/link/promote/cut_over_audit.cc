@@ -50,7 +50,8 @@ absl::string_view RemedyInLink(const AuditLine& line, const Link& link) {
   const auto first = link.partitions().find({line.example.name, 0});
   if (line.example.cause != Cause::kTopicMissing || first == link.partitions().end()) return line.Remedy();
   const bool has_diverged = first->second->copy.state() == MirrorState::kDiverged;
-  return has_diverged && link.config().failback ? "let a mirror continue it" : "solve that";
+  return has_diverged && link.config().failback ? "continue copying it with a mirror instead of a link"
+                                                : "fix the cause";
 }
 
 bool ProvesAllRecords(const AuditReport& report) {
@@ -148,7 +149,8 @@ asio::awaitable<absl::StatusOr<AuditReport>> CutOver::WaitForProof(bool is_pause
       if (!may_heal) co_return Refusal(*report, /*counts_lag=*/false);
       if (is_paused && !report->is_only_behind()) co_return report;  // only a link that copies adds what is new
       if (is_paused && LacksNewestRecords(*report))
-        co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
+        co_return absl::FailedPreconditionError(
+            "the source has received more records: stop its producers, then try again");
     }
     if (is_late) {
       const absl::Status why = report.ok() ? Refusal(*report, /*counts_lag=*/true) : report.status();

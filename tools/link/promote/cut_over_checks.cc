@@ -63,7 +63,7 @@ std::chrono::seconds CutOver::TimeToSettle() const {
 asio::awaitable<absl::Status> CutOver::WaitUntilSettled() {
   const TimePoint start = std::chrono::steady_clock::now();
   const std::function<bool()> is_over = [&] { return std::chrono::steady_clock::now() - start >= TimeToSettle(); };
-  const absl::Status waited = co_await WaitUntil(is_over, "a partition has not begun");
+  const absl::Status waited = co_await WaitUntil(is_over, "a partition has not started copying");
   co_return absl::IsCancelled(waited) ? waited : absl::OkStatus();  // CheckPartitions names a partition that is late
 }
 
@@ -176,7 +176,7 @@ absl::Status CutOver::CheckPartitions() const {
       return absl::FailedPreconditionError(
           absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
                        partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
-                       partition->copy.state() == MirrorState::kGap ? "" : "; solve that",
+                       partition->copy.state() == MirrorState::kGap ? "" : "; fix the cause",
                        ", or promote it as it is with --excuse partition:", name.ToString()));
   return absl::OkStatus();
 }

@@ -138,7 +138,7 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
   std::string uncreated;
   for (const AuditLine& line : SummarizeItems(report.items()))
     if (line.example.cause == Cause::kTopicMissing || line.example.cause == Cause::kPartitionMissing)
-      absl::StrAppend(&uncreated, ", and all those of ", line.items, " ", NameOf(line.example.kind),
+      absl::StrAppend(&uncreated, ", plus all records of ", line.items, " ", NameOf(line.example.kind),
                       line.items == 1 ? "" : "s", " that the target lacks");
   const size_t copies = fresh_.CountLed();
   size_t heard = 0, responding = 0;
@@ -156,10 +156,11 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
   if (heard > 0)
     tell_(absl::StrCat("the source last responded ",
                        DescribeAge(std::chrono::duration_cast<std::chrono::seconds>(now - last)), " ago: ", lag,
-                       " records were still to be copied then", uncreated, ". Whatever it got later is lost too"));
+                       " records were still to be copied then", uncreated,
+                       ". Records that the source received later are lost too"));
   if (heard < copies)
     tell_(absl::StrCat("the source has not responded for ", copies - heard, " of ", copies,
-                       " partitions since the link was started: nobody knows how many records they lack"));
+                       " partitions since the link was started: it is unknown how many records their copies lack"));
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
   TellOfFindings(report, "promoted as it is: ");
   TellOfEarlierTroubles();
@@ -183,7 +184,7 @@ void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {
   const auto unknown =
       std::ranges::count_if(transactions, [](const auto& entry) { return entry.second.state.empty(); });
   if (unknown > 0)
-    tell_(absl::StrCat("the source does not tell whether ", unknown,
+    tell_(absl::StrCat("the source does not report whether ", unknown,
                        " of the open transactions are committed, so they are aborted too; the link's user may need ",
                        "DESCRIBE for their transactional ids there"));
 }
@@ -208,7 +209,7 @@ asio::awaitable<void> CutOver::TellOfHiddenLosses() {
   }
   if (const std::vector<std::string> returned = link_.promoted_watch().ListReturned(); !returned.empty())
     tell_(absl::StrCat("promoted earlier, and moved back to the source: ", NameTopicsInReport(returned),
-                       ". The target lacks whatever the source has got there since"));
+                       ". The target lacks the records that the source has received in them since"));
 }
 
 }  // namespace slipstream

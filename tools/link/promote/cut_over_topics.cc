@@ -93,7 +93,8 @@ asio::awaitable<void> CutOver::TellOfGroups() {
     result = co_await Persist(read);
   else
     result = co_await read();  // only once: all applications wait for this cut-over
-  if (!result.ok()) tell_(absl::StrCat("the source does not tell which groups read these topics: ", result.message()));
+  if (!result.ok())
+    tell_(absl::StrCat("cannot find out which groups read these topics at the source: ", result.message()));
   if (!is_by_topic()) {  // a cluster may have thousands of groups, so they share one line
     std::vector<std::string> unselected;
     for (const GroupAtSource& group : groups)

@@ -68,7 +68,7 @@ absl::Status LinkCopies::CheckLogDirs() const {
   if (!lost) return absl::OkStatus();
   const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   return absl::FailedPreconditionError(absl::StrCat(
-      "nobody can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. ",
+      "no broker can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. ",
       "Mount it and restart the link, or if it is lost, run kafka-leader-election.sh --bootstrap-server ",
       others.empty() ? "TARGET" : others.begin()->second.ToString(), " --election-type UNCLEAN --topic ", lost->topic,
       " --partition ", lost->partition));

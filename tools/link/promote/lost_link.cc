@@ -57,7 +57,8 @@ asio::awaitable<absl::Status> LostLink::Run(bool dry_run, LostPartitions begun, 
   if (orphans_.empty() && (had_begun || !unfinished_.ok())) co_return co_await Finish(dry_run);
   if (orphans_.empty())
     co_return absl::NotFoundError(
-        absl::StrCat("broker ", config_.broker.value, " has left no topic of the target without a leader"));
+        absl::StrCat("broker ", config_.broker.value,
+                     " is not running, but no topic of the target lost its leader because of that"));
   SLIP_CO_RETURN_IF_ERROR(co_await Persist(&LostLink::ChooseLeaders));
   SLIP_CO_RETURN_IF_ERROR(co_await FindProducers());
   TellPlan();
@@ -124,8 +125,8 @@ asio::awaitable<absl::Status> LostLink::ReadMetadata(std::chrono::seconds patien
 
 asio::awaitable<absl::Status> LostLink::WaitUntilFenced() {
   if (!image_.IsAlive(config_.broker)) co_return absl::OkStatus();
-  tell_(absl::StrCat("the target's controller takes broker ", config_.broker.value,
-                     ", the link's, for alive: waiting until it notices that the broker is gone"));
+  tell_(absl::StrCat("the target's controller still considers broker ", config_.broker.value,
+                     " (the link) alive: waiting until it notices that the broker is gone"));
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   while (image_.IsAlive(config_.broker)) {
     if (std::chrono::steady_clock::now() > end)

@@ -168,7 +168,7 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
 void LostLink::TellPlan() const {
   const auto elected = static_cast<size_t>(std::ranges::count_if(orphans_, &Orphan::is_elected));
   if (elected > 0)
-    tell_(absl::StrCat("an earlier run has begun to promote ", elected, " partitions: this one does the rest"));
+    tell_(absl::StrCat("an earlier run has begun to promote ", elected, " partitions: this run promotes the rest"));
   if (elected < orphans_.size()) TellOfElection(orphans_.size() - elected);
   if (const auto open = std::ranges::count_if(producers_, &KnownProducer::is_to_abort); open > 0)
     tell_(absl::StrCat(open, " open transactions are aborted; the source may still commit them, ",
@@ -178,16 +178,15 @@ void LostLink::TellPlan() const {
 void LostLink::TellOfElection(size_t count) const {
   std::set<std::string> topics;
   for (size_t i = 0; i < count; ++i) topics.insert(orphans_[i].partition.topic);
-  tell_(absl::StrCat("broker ", config_.broker.value, ", the link's, is lost, and with it the only in-sync replica of ",
+  tell_(absl::StrCat("broker ", config_.broker.value, " (the link) is lost, and with it the only in-sync replica of ",
                      count, " partitions in ", topics.size(), " topics: they have no leader"));
   tell_("an unclean election makes the replica with the most records the leader; records that no replica has are lost");
-  if (!AbsentBrokers(image_, config_.broker).empty())
-    tell_("records that only brokers which are down have are lost too");
+  if (!AbsentBrokers(image_, config_.broker).empty()) tell_("records that exist only on offline brokers are lost too");
   for (size_t i = 0; i < std::min(kToldMax, count); ++i)
     tell_(absl::StrCat(orphans_[i].partition.ToString(), ": broker ", orphans_[i].replicas.front().value,
                        " leads, from offset ", orphans_[i].end.value, " on clients write"));
   if (count > kToldMax) tell_(absl::StrCat("and ", count - kToldMax, " more"));
-  tell_("nobody knows how many records of the source were still to be copied");
+  tell_("it is unknown how many records of the source were still to be copied");
 }
 
 }  // namespace slipstream

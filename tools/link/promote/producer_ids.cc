@@ -70,7 +70,7 @@ absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self) {
   for (const auto& [id, broker] : image.brokers())
     if (id != self && MayServeClients(broker) && broker.fenced && !broker.leaving)
       return absl::FailedPreconditionError(absl::StrCat(
-          "broker ", id.value, " of the target is down or cut off, and new producers could lose records if it ",
+          "broker ", id.value, " of the target is down or unreachable, and new producers could lose records if it ",
           "returns without a restart. Restart it first, or unregister it if it is lost"));
   return absl::OkStatus();
 }

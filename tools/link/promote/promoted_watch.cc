@@ -23,7 +23,7 @@ const TopicMetadata* FindSourceOfPromoted(const PromotedTopic& topic, const Clus
 }
 
 std::string PromotedWatch::Written::Describe() const {
-  return absl::StrCat("the source has got ", offsets,
+  return absl::StrCat("the source has received ", offsets,
                       " records since the topic was promoted, which the target lacks: from offset ", from.value, " on");
 }
 

@@ -186,7 +186,7 @@ void LinkAudit::AddUncopied() {
     topic.copy_name = to;
     if (config.failback && first != nullptr && !first->copy.is_copied_here() &&
         link_.source_metadata().topics.contains(from) && parts_.member.image().FindTopic(to) != nullptr)
-      topic.excuse = "--failback leaves it alone";
+      topic.excuse = "--failback does not take over this topic";
     if (link_.IsFinished(to)) topic.excuse = "an earlier run has promoted it";
     uncopied_.insert(from);
   }
@@ -384,7 +384,7 @@ void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
 }
 
 void LinkAudit::RecallSource() {
-  const absl::Status silent = absl::UnavailableError("it was not asked");
+  const absl::Status silent = absl::UnavailableError("the source was not queried");
   for (TopicFacts& topic : facts_.topics) {
     TopicSide side;
     if (const auto listed = link_.source_metadata().topics.find(topic.name);

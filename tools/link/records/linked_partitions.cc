@@ -101,7 +101,7 @@ void LinkedPartitions::GiveBack(const std::string& target_topic) {
     notice_({.severity = NoticeSeverity::kError, .text = std::string(given_back.message())});
     return;
   }
-  notice_({.text = absl::StrCat("topic ", target_topic, " goes back to its brokers, as it was")});
+  notice_({.text = absl::StrCat("topic ", target_topic, " is handed back unchanged to the target's own brokers")});
   on_given_back_();
 }
 

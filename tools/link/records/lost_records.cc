@@ -57,8 +57,9 @@ asio::awaitable<absl::StatusOr<bool>> SourceHasRecordsIn(PartitionReader& source
     SLIP_CO_RETURN_IF_ERROR(CheckFetched(data->records.bytes, walker));
     if (at > asked) continue;
     if (ReadableEnd(*data, /*committed_only=*/true) >= std::min(gap.end, data->high_watermark)) break;
-    co_return absl::UnavailableError(absl::StrCat("the link's log lacks offset ", at.value,
-                                                  ", and an open transaction hides whether the source has it"));
+    co_return absl::UnavailableError(
+        absl::StrCat("the link's log lacks offset ", at.value,
+                     ", and an open transaction prevents checking whether the source has that offset"));
   }
   co_return false;
 }

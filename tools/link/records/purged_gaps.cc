@@ -66,7 +66,7 @@ asio::awaitable<absl::StatusOr<bool>> PurgedGaps::Accept(const TopicPartition& p
   if (IsRetriable(read_to_.status())) co_return read_to_.status();
   if (!read_to_.ok() || !read_to_->contains(partition) || read_to_->at(partition) < gap.to) co_return false;
   notice_(
-      {.text = absl::StrCat(partition.ToString(), ": passing offsets ", gap.from.value, " to ", gap.to.value - 1,
+      {.text = absl::StrCat(partition.ToString(), ": skipping offsets ", gap.from.value, " to ", gap.to.value - 1,
                             ", which the source has deleted; all groups of this repartition topic have read them")});
   co_return true;
 }

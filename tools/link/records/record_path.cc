@@ -102,7 +102,8 @@ absl::Status RecordPath::TakeBatches(LinkedPartition& partition, ByteSpan batche
       const auto memory = std::make_shared<std::vector<std::byte>>(std::move(rest));
       Queue(partition, *memory, memory);
     } else {
-      partition.SearchAgain(absl::UnavailableError("a batch of the source overlaps the copy"));
+      partition.SearchAgain(
+          absl::UnavailableError("a batch of the source overlaps offsets that are already in the target"));
     }
   }
   return CheckFetched(batches, walker);

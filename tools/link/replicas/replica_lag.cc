@@ -52,17 +52,20 @@ std::string DescribeTargetAdvice(const TargetAdvice& advice, BrokerId broker, co
     case TargetLimit::kNone: return "";
     case TargetLimit::kDown: return who + "lacks records while it is down; start it";
     case TargetLimit::kThrottled:
-      return who + "limits the link, and is throttled; raise or delete its follower.replication.throttled.rate";
+      return who +
+             "is the link's bottleneck, and is throttled; raise or delete its follower.replication.throttled.rate";
     case TargetLimit::kStalled:
       return who +
              "does not fetch the records that it lacks; check its log, and that it reaches the link's "
              "advertised.listeners";
     case TargetLimit::kConnection:
-      return who + "limits the link, and has enough fetchers; run the link near it, or check its network and disk";
+      return who +
+             "is the link's bottleneck, although it has enough fetchers; run the link near it, or check its network "
+             "and disk";
     case TargetLimit::kFetchers: break;
   }
 
-  const std::string text = who + "limits the link; run the link near it, or raise its num.replica.fetchers";
+  const std::string text = who + "is the link's bottleneck; run the link near it, or raise its num.replica.fetchers";
   if (advice.fetcher_steps.empty()) return text + ", at most to twice its value in each step";
   return absl::StrCat(text, ": for n in ", absl::StrJoin(advice.fetcher_steps, " "),
                       "; do kafka-configs --bootstrap-server ", address, " --alter --broker ", broker.value,

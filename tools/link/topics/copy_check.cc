@@ -100,7 +100,7 @@ asio::awaitable<absl::Status> CheckCopy(PartitionReader& source, TopicPartition 
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
   if (source_start >= last->next_offset)
     co_return absl::FailedPreconditionError(
-        absl::StrCat("the source has deleted its records below offset ", source_start.value, ", so those of ",
+        absl::StrCat("the source has deleted its records below offset ", source_start.value, ", so the records of ",
                      to.ToString(), ", up to offset ", target_end.value, ", cannot be compared with them"));
   FetchExchange exchange;
   for (Offset at = std::max(last->base_offset, source_start), before{-1}; at < last->log_end && at > before;) {

@@ -62,8 +62,9 @@ asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopic
     else if (!facts.is_named && !facts.is_noted && IsRetriable(noted.incomplete))
       obstacles[to] = Undecided(noted.incomplete.message());
     else if (verdict == FailbackVerdict::kNotNoted)
-      obstacles[to] = LeftAlone(
-          to, "the source has not stored that it came from here; pass its plain name to --topic to take it over");
+      obstacles[to] = LeftAlone(to,
+                                "the source has no saved state showing that the topic was copied from this target; "
+                                "pass its exact name to --topic to take it over");
     else if (verdict == FailbackVerdict::kTakeIfQuiet)
       watched.push_back(to);
     if (verdict == FailbackVerdict::kTakeIfQuiet && facts.is_noted) moved.push_back(to);
@@ -98,9 +99,10 @@ asio::awaitable<void> FailbackChoice::WatchForWrites(std::vector<std::string> to
     }
     const Look& first = first_looks_.try_emplace(topic->second.topic_id, look).first->second;
     if (first.ends != look.ends)
-      obstacles[name] = LeftAlone(name, "it is still written to here; stop its producers and start the link again");
+      obstacles[name] =
+          LeftAlone(name, "producers still write to it at the target; stop its producers and start the link again");
     else if (now - first.at < kQuietBeforeTakeOver)
-      obstacles[name] = Undecided("the link first looks whether somebody still writes to it");
+      obstacles[name] = Undecided("the link is checking whether producers still write to the topic at the target");
   }
 }
 

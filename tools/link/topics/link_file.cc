@@ -148,7 +148,7 @@ absl::Status ParseRequiredLine(absl::string_view line, LinkFile& file) {
     std::optional<PromotedTopic> promoted = ParsePromotedLine(words);
     if (!promoted)
       return absl::DataLossError(
-          absl::StrCat("'", line, "' is damaged; if you remove it, what is stored in the target counts"));
+          absl::StrCat("'", line, "' is damaged; if you remove it, the link uses the state saved in the target"));
     file.topics[words[1]].promoted = std::move(promoted);
     return absl::OkStatus();
   }

@@ -38,8 +38,10 @@ asio::awaitable<CopyObstacles> ForecastFailback(TaskGroup& tasks, FailbackChoice
     if (IsRetriable(checked))
       obstacles[topic] = {MirrorState::kFindingPosition, Annotate(checked, "not taken over yet")};
     else if (!checked.ok())
-      obstacles[topic] = {MirrorState::kDiverged,
-                          Annotate(checked, absl::StrCat("topic ", topic, " stays as it is, because it is no copy"))};
+      obstacles[topic] = {
+          MirrorState::kDiverged,
+          Annotate(checked,
+                   absl::StrCat("topic ", topic, " stays as it is, because it is not a copy of the source's topic"))};
   }
   co_return obstacles;
 }

@@ -17,8 +17,8 @@ absl::Status CheckSourceOfCopy(const ClusterMetadata& source, const std::string&
                           linked.source_cluster != source.cluster_id || linked.source_topic != topic;
   if (!is_another) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("topic ", topic, " of the source is not the one that ", copy,
-                   " is a copy of: it was deleted and created again, or the source is another cluster"));
+      absl::StrCat("topic ", topic, " of the source is not the topic that ", copy,
+                   " was copied from: it was deleted and created again, or the source is another cluster"));
 }
 
 }  // namespace slipstream

@@ -53,8 +53,8 @@ asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector
           absl::StrCat("the target does not describe topic ", copy, ": ", KafkaErrorName(error)));
   for (const std::string& copy : copies) {
     if (!known.contains(copy))
-      lines.push_back(
-          KeepsSettingsOfCopy(copy, stored.ok() ? "no link has stored the source's" : stored.status().message()));
+      lines.push_back(KeepsSettingsOfCopy(
+          copy, stored.ok() ? "no link has stored the source's settings" : stored.status().message()));
     else if (!present.contains(copy))
       lines.push_back(KeepsSettingsOfCopy(copy, "the target does not describe it"));
     for (const RefusedSetting& setting : refused[copy]) {

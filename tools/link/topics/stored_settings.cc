@@ -68,7 +68,8 @@ void ReportOvercompacted(const std::vector<std::string>& copies, LinkedTopics& l
   if (copies.empty()) return;
   std::string text = DescribeOvercompacted(copies);
   if (const absl::Status noted = linked.NoteOvercompacted(copies); !noted.ok())
-    absl::StrAppend(&text, ". A restart forgets this until the link can write its file: ", noted.message());
+    absl::StrAppend(&text,
+                    ". This warning is lost on restart until the link can write its state file: ", noted.message());
   notice({.severity = NoticeSeverity::kWarning, .text = std::move(text)});
 }
 

@@ -166,7 +166,8 @@ void TopicPlacement::PlanSendingAway(const ReplicaPlacer& placer, const ClusterT
       to_elect.push_back(partition.partition);
     if (wanted && !topic.IsReassigned(number) && wanted->size() < partition.replicas.size())
       loss = absl::StrCat("topic ", topic.name, " gets ", wanted->size(), " replicas instead of ",
-                          partition.replicas.size(), ": its creator has counted a link as one of the target's brokers");
+                          partition.replicas.size(),
+                          ": the topic was created with a link counted as one of the target's brokers");
   }
   if (!loss.empty()) TellOnce(topic.name, loss, NoticeSeverity::kWarning);
 }

@@ -60,11 +60,14 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics
       obstacles_[to] = {MirrorState::kFindingPosition, checked};
     } else {
       obstacles_[to] = {MirrorState::kDiverged, checked};
-      const std::string advice = linked_.finished().contains(to)
-                                     ? "an earlier cut-over is complete, so clients may have written to it"
-                                     : "let a mirror continue it, or " + HowToLinkAgain(to, target_.metadata());
-      TellOnce(to, absl::StrCat("topic ", to, " stays as it is, and with its brokers, because it is no copy: ",
-                                checked.message(), "; ", advice));
+      const std::string advice =
+          linked_.finished().contains(to)
+              ? "an earlier cut-over is complete, so clients may have written to it"
+              : "continue copying it with a mirror instead of a link, or " + HowToLinkAgain(to, target_.metadata());
+      TellOnce(to, absl::StrCat(
+                       "topic ", to,
+                       " stays as it is, on the target's own brokers, because it is not a copy of the source's topic: ",
+                       checked.message(), "; ", advice));
     }
   }
   co_return copies;
@@ -121,7 +124,7 @@ void TopicPlacement::PlanClaims(const ReplicaPlacer& placer, const ClusterTopic&
   if (claims && linked_.StateOf(topic.name) == LinkState::kCopy)
     TellOnce(topic.name,
              absl::StrCat("somebody has added or reassigned partitions of the copy ", topic.name,
-                          ", so the link takes their lead; let no tool manage this topic before promote"),
+                          ", so the link takes over as their leader; let no tool manage this topic before promote"),
              NoticeSeverity::kWarning);
 }
 

@@ -163,9 +163,10 @@ absl::Status TopicRoster::CheckTopics(const std::function<bool(const std::string
                        "that topic, or promote it as it is with --excuse topic:", link.source_topic));
     }
     if (const std::string now = config_.names.Of(link.source_topic); now != name && image_.FindTopic(name) != nullptr)
-      return absl::FailedPreconditionError(absl::StrCat(
-          name, " lacks the newer records of topic ", link.source_topic, ", which the link now copies to ", now,
-          "; if that name is meant, delete ", name, " at the target, else start the link with the earlier names"));
+      return absl::FailedPreconditionError(absl::StrCat(name, " lacks the newer records of topic ", link.source_topic,
+                                                        ", which the link now copies to ", now,
+                                                        "; if the new name is intended, delete ", name,
+                                                        " at the target, else start the link with the earlier names"));
     const auto found = at_source.find(link.source_topic);
     if (found == at_source.end() && source_.FateOf(link.source_topic) == TopicFate::kDeleted &&
         link.source_cluster == source_.metadata().cluster_id)

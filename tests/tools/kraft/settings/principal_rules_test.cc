@@ -38,9 +38,9 @@ TEST(PrincipalRulesTest, ACertificateThatNoRuleMatchesIsRefused) {
 }
 
 TEST(PrincipalRulesTest, WrongRulesAreNamed) {
-  EXPECT_THAT(UserOf("RULE:^CN=(.*$/$1/", "CN=a"), HasSubstr("'^CN=(.*$' is no pattern"));
+  EXPECT_THAT(UserOf("RULE:^CN=(.*$/$1/", "CN=a"), HasSubstr("'^CN=(.*$' is not a valid pattern"));
   EXPECT_THAT(UserOf("RULE:^CN=(.*)$", "CN=a"), HasSubstr("too few '/'"));
-  EXPECT_THAT(UserOf("DEFAULT;RULE:a/b/", "CN=a"), HasSubstr("does not end"));
+  EXPECT_THAT(UserOf("DEFAULT;RULE:a/b/", "CN=a"), HasSubstr("has extra text after the rule"));
   EXPECT_THAT(UserOf("CN=(.*)", "CN=a"), HasSubstr("is no rule"));
 }
 

@@ -22,11 +22,11 @@ TEST(ServerSecurity, UsersInTheFileNeedAListenerThatAsksForThem) {
       {"sasl.enabled.mechanisms", "PLAIN"}};
   for (const char* listen : {"0.0.0.0:9092", "PLAINTEXT://0.0.0.0:9092", "INTERNAL://127.0.0.1:9092"})
     EXPECT_THAT(ErrorOf(listen, users),
-                AllOf(StartsWith("sasl.jaas.config says who may log in"), HasSubstr("SASL_PLAINTEXT://")));
+                AllOf(StartsWith("sasl.jaas.config configures authentication"), HasSubstr("SASL_PLAINTEXT://")));
   EXPECT_THAT(ErrorOf("SSL://0.0.0.0:9092", users), HasSubstr("begin its address with SASL_SSL://"));
   EXPECT_EQ(ErrorOf("SASL_PLAINTEXT://0.0.0.0:9092", users), "");
   EXPECT_THAT(ErrorOf("0.0.0.0:9092", {{"sasl.enabled.mechanisms", "SCRAM-SHA-512"}}),
-              StartsWith("sasl.enabled.mechanisms says who may log in"));
+              StartsWith("sasl.enabled.mechanisms configures authentication"));
 }
 
 TEST(ServerSecurity, RequiredCertificatesNeedAListenerWithTls) {
@@ -68,11 +68,11 @@ TEST(ServerSecurity, IgnoredSettingsOpenNoDoor) {
                             {"listener.name.controller.sasl.enabled.mechanisms", "PLAIN"}}),
             "");
 
-  EXPECT_THAT(error_of(open, {{"listeners", "SASL_SSL://:9092"}}), HasSubstr("listeners says who may log in"));
+  EXPECT_THAT(error_of(open, {{"listeners", "SASL_SSL://:9092"}}), HasSubstr("listeners configures authentication"));
   EXPECT_THAT(error_of(open, {{"listeners", "OUT://:9092, CONTROLLER://:9093"},
                               {"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,OUT:SASL_PLAINTEXT"},
                               {"controller.listener.names", "CONTROLLER"}}),
-              HasSubstr("listeners says who may log in"));
+              HasSubstr("listeners configures authentication"));
   EXPECT_EQ(error_of(open, {{"listeners", "PLAINTEXT://:9092,SASL_SSL://:9093"}}), "");
   EXPECT_EQ(error_of(open, {{"listeners", "PLAINTEXT://:9092"},
                             {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL"}}),
