@@ -22,10 +22,10 @@ struct CauseRow {
 };
 
 constexpr absl::string_view kCopyAgain =
-    "check what deletes or writes at the copy, and whether the two sides are swapped; then make a new copy";
+    "check what deletes or writes records at the target, and whether the two sides are swapped; then make a new copy";
 
 constexpr std::array kCauses = std::to_array<CauseRow>({
-    {Cause::kNotAsked, "not-asked", Verdict::kUnknown, "nobody was asked", "run it again"},
+    {Cause::kNotAsked, "not-asked", Verdict::kUnknown, "the check did not run", "run it again"},
     {Cause::kAgrees, "agrees", Verdict::kProven, "both sides agree", ""},
     {Cause::kFlag, "flag", Verdict::kExcused, "a flag or setting explains the difference", ""},
     {Cause::kDeletedAtSource, "deleted-at-source", Verdict::kExcused, "the source has deleted the topic", ""},
@@ -40,7 +40,7 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
     {Cause::kNotAtSource, "not-at-source", Verdict::kShort, "the source has nothing to copy under this name",
      "check the name"},
     {Cause::kTopicMissing, "topic-missing", Verdict::kShort, "the topic has no copy",
-     "check its name at the copy, and copy it"},
+     "check its name at the target, and copy it"},
     {Cause::kTopicReplaced, "topic-replaced", Verdict::kShort, "the topic was deleted and created again",
      "find out which side has the records that you need, and copy from there"},
     {Cause::kMorePartitions, "more-partitions", Verdict::kShort, "the copy has more partitions, so keys would move",
@@ -48,37 +48,37 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
     {Cause::kFewerReplicas, "fewer-replicas", Verdict::kShort, "the copy has fewer replicas than were asked for",
      "add some with kafka-reassign-partitions"},
     {Cause::kKeepsLess, "keeps-less", Verdict::kShort, "a setting of the copy deletes records too early",
-     "change it at the copy, and run verify --records, since records may be gone already"},
+     "change the setting at the target, and run verify --records, since records may be gone already"},
     {Cause::kSettingIgnored, "setting-ignored", Verdict::kShort, "the copy ignores a setting that keeps records longer",
-     "ask the copy's provider how long it keeps them"},
+     "ask the target's provider how long records are kept"},
     {Cause::kUnprotected, "unprotected", Verdict::kShort, "a setting that protects the copy was changed",
      "set it back, and stop what manages this topic; verify --records shows if records are gone already"},
     {Cause::kPartitionMissing, "partition-missing", Verdict::kShort, "the copy lacks the partition",
-     "add it at the copy, or let the running command do so"},
+     "add the partition at the target, or let the running command add it"},
     {Cause::kStartLost, "start-lost", Verdict::kShort, "the copy lacks older records that the source still has",
      kCopyAgain},
     {Cause::kCompacted, "compacted", Verdict::kShort, "compaction has removed records that the source still has",
-     "stop what changes cleanup.policy at the copy, then make a new copy"},
-    {Cause::kEndLost, "end-lost", Verdict::kShort, "the copy has lost records that it had confirmed",
-     "check the copy's disks and elections, then start the command again"},
+     "stop what changes cleanup.policy at the target, then make a new copy"},
+    {Cause::kEndLost, "end-lost", Verdict::kShort, "the copy has lost records that it had acknowledged",
+     "check the target's disks and leader elections, then start the command again"},
     {Cause::kForeignRecords, "foreign-records", Verdict::kShort, "the copy has records that this job did not write",
-     "if producers have moved there already, keep it; otherwise check what writes to it, and whether the two sides are "
-     "swapped; then make a new copy"},
+     "if producers have moved there already, keep the copy; otherwise check what writes to it, and whether the two "
+     "sides are swapped; then make a new copy"},
     {Cause::kSourceLost, "source-lost", Verdict::kShort, "the copy has records that the source lacks",
      "check the source for an unclean election, and whether the two sides are swapped"},
     {Cause::kGap, "gap", Verdict::kShort, "the source deleted records before they were copied",
      "accept that with --on-gap continue; a link then deletes the copy's older records"},
-    {Cause::kGroupMissing, "group-missing", Verdict::kShort, "the group has no offset at the copy",
+    {Cause::kGroupMissing, "group-missing", Verdict::kShort, "the group has no offset at the target",
      "check the mirror's --group, or groups and groups.exclude in its file; a new group takes some seconds"},
-    {Cause::kGroupRefused, "group-refused", Verdict::kShort, "the copy refuses the offsets",
+    {Cause::kGroupRefused, "group-refused", Verdict::kShort, "the target refuses the group's offsets",
      "allow READ on the group and its topics there"},
-    {Cause::kGroupAhead, "group-ahead", Verdict::kShort, "the group is ahead at the copy, and would skip records",
-     "the group may have moved already, or the source's offsets may have been reset or restored; only if those are "
-     "right, delete its offsets at the copy and copy them again"},
-    {Cause::kGroupRuns, "group-runs", Verdict::kShort, "the group has members at the copy",
-     "unless it has moved already, stop them"},
-    {Cause::kShareBacklog, "share-backlog", Verdict::kShort, "the share group would skip its backlog at the copy",
-     "let it finish at the source, or set its start at the copy with kafka-share-groups"},
+    {Cause::kGroupAhead, "group-ahead", Verdict::kShort, "the group is ahead at the target, and would skip records",
+     "the group may have moved already, or the source's offsets may have been reset or restored; only if the source's "
+     "offsets are right, delete the group's offsets at the target and copy them again"},
+    {Cause::kGroupRuns, "group-runs", Verdict::kShort, "the group has members at the target",
+     "stop these consumers, unless the group has moved already"},
+    {Cause::kShareBacklog, "share-backlog", Verdict::kShort, "the share group would skip its backlog at the target",
+     "let it finish at the source, or set its start offsets at the target with kafka-share-groups"},
     {Cause::kAclsMissing, "acls-missing", Verdict::kShort, "the copy lacks ACLs",
      "allow ALTER on its cluster, or see why the mirror has left them out"},
     {Cause::kSchemaLag, "schema-lag", Verdict::kBehind, "the target's registry lacks a change",
@@ -100,11 +100,11 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
      "check its brokers and this client's permissions"},
     {Cause::kCopyUnknown, "copy-unknown", Verdict::kUnknown, "the copy did not respond, or refused",
      "check its brokers or disks, and this client's permissions"},
-    {Cause::kNoNote, "no-note", Verdict::kUnknown, "no checkpoint says how far the copy is",
+    {Cause::kNoNote, "no-note", Verdict::kUnknown, "no checkpoint shows how much has been copied",
      "compare the records with verify --records"},
     {Cause::kMissedTombstones, "missed-tombstones", Verdict::kUnknown,
      "the copy may have missed tombstones, and keep deleted keys",
-     "copy the topic again, or start its job once with --accept-keys, or a mirror that is no link with --repair-keys"},
+     "copy the topic again, or start its job once with --accept-keys, or with --repair-keys (mirrors only, not links)"},
     {Cause::kStartInDoubt, "start-in-doubt", Verdict::kUnknown,
      "offsets alone do not show if the oldest record is there", "compare the records with verify --records"},
 });
@@ -196,7 +196,7 @@ absl::string_view AuditLine::Remedy() const {
     return "keep its offsets on both sides, and first fix what verify --complete reports about its topics";
   if (example.cause == Cause::kKeepsLess && absl::EndsWith(example.detail, " instead of -1"))
     return "if a mirror's source was restored, its -1 is temporary: run that restore again with --apply-retention. "
-           "Otherwise change the setting at the copy, and run verify --records, since records may be gone already";
+           "Otherwise change the setting at the target, and run verify --records, since records may be gone already";
   return RowOf(example.cause).remedy;
 }
 

@@ -158,7 +158,7 @@ Judgement JudgeEnd(const TopicFacts& topic, const PartitionToJudge& partition, P
 // or deleted keys live on.
 Judgement JudgeHistory(const TopicFacts& topic, const PartitionToJudge& partition) {
   const ExpectedCopy& note = partition.note;
-  if (note.replaced > 0) return {Cause::kEndLost, "others have written at their offsets", note.replaced};
+  if (note.replaced > 0) return {Cause::kEndLost, "other producers have written at their offsets", note.replaced};
   if (const auto found = topic.epoch_ends.find(partition.index); found != topic.epoch_ends.end() && note.last_epoch) {
     const absl::StatusOr<EpochEndOffset>& now = found->second;
     if (!now.ok()) return UnansweredOptional(Cause::kSourceUnknown, now.status());
@@ -224,7 +224,7 @@ Judgement ExplainUncopied(Judgement judgement, const TopicFacts& topic, int32_t 
 
   const UncopiedPartition& job = found->second;
   if (is_missing && job.is_being_created) return {Cause::kLag, "the target is still creating it"};
-  if (lacks_note && job.is_beginning) judgement = {Cause::kLag, "it is just beginning"};
+  if (lacks_note && job.is_beginning) judgement = {Cause::kLag, "copying is just starting"};
   if (!job.reason.empty()) judgement.detail = job.reason;
   return judgement;
 }
@@ -283,7 +283,7 @@ std::optional<Judgement> JudgeIdentity(const TopicFacts& topic) {
     return noted != Uuid() && now != Uuid() && noted != now;
   };
   if (differ(topic.source_id, topic.source->id)) return Judgement{Cause::kTopicReplaced, "at the source"};
-  if (differ(topic.copy_id, topic.copy->id)) return Judgement{Cause::kTopicReplaced, "at the copy"};
+  if (differ(topic.copy_id, topic.copy->id)) return Judgement{Cause::kTopicReplaced, "at the target"};
   if (topic.source->partitions.empty()) return Judgement{Cause::kSourceUnknown, "it lists no partitions"};
   return std::nullopt;
 }
@@ -312,7 +312,7 @@ Judgement JudgeOffset(const GroupFacts& group, const AuditedOffset& offset) {
     if (!offset.copy) return {Cause::kGroupLag, absl::StrCat("it has no offset of ", at)};
     return {Cause::kGroupLag, absl::StrCat(at, " at offset ", offset.copy->value), offset.place.lowest - *offset.copy};
   }
-  if (offset.lacking > 0) return {Cause::kAcceptedStart, "they lie before the start of the copy", offset.lacking};
+  if (offset.lacking > 0) return {Cause::kAcceptedStart, "they are before the first copied offset", offset.lacking};
   return {Cause::kAgrees, "", offset.place.highest - *offset.copy};
 }
 
@@ -397,7 +397,7 @@ bool CountsAsSelected(Cause cause, Promise promise) {
 }
 
 const char* DescribeNoTopics(NoTopicsExcuse excuse) {
-  if (excuse == NoTopicsExcuse::kNotBegun) return "no topic has begun yet";
+  if (excuse == NoTopicsExcuse::kNotBegun) return "copying has not started for any topic yet";
   if (excuse == NoTopicsExcuse::kOtherFlows) return "only other flows have topics to copy";
   return excuse == NoTopicsExcuse::kNothingLeft ? "no topic is left" : "other processes copy all partitions";
 }

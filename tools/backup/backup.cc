@@ -122,7 +122,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   co_await store_tasks.WaitForAll();
   if (absl::IsCancelled(parts_->uploader.failure()))
     notice_({.severity = NoticeSeverity::kWarning,
-             .text = "the store did not take the last records in time; the next run fetches them again"});
+             .text = "the last records were not uploaded in time; the next run fetches them again"});
   else
     result.Update(parts_->uploader.failure());
   if (until_caught_up && !stopped_at_ && parts_->uploader.failure().ok()) co_await Prune();

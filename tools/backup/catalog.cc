@@ -73,7 +73,7 @@ absl::StatusOr<Catalog> Catalog::OpenToContinue(ObjectStore& store, const std::s
   if (!catalog.damage().ok()) SLIP_RETURN_IF_ERROR(catalog.CheckNothingIsArchived());
   if (!has_whole_entry && !named.ok() && !catalog.damage().ok()) {
     SLIP_RETURN_IF_ERROR(CheckThatNoKeyIsNeeded(store));
-    return Annotate(catalog.damage(), "this may be another program's place, so choose another --to");
+    return Annotate(catalog.damage(), "this location may hold another program's files, so choose another --to");
   }
   if (has_whole_entry && last.cluster_id != cluster_id) return OtherClusterInBackup(store, last.cluster_id, cluster_id);
   if (!catalog.damage().ok()) {
@@ -362,7 +362,7 @@ absl::Status Catalog::OtherWriterHas(int64_t number) const {
   SLIP_ASSIGN_OR_RETURN(const CatalogEntry other, Read(kLogFolder, number));
   return absl::AbortedError(absl::StrCat("another backup writes to ", store_->location(), ": process ",
                                          other.header.writer.pid, " on ", other.header.writer.host,
-                                         ". This one stops, and nothing is lost; run only one of them"));
+                                         ". This backup stops, and nothing is lost; run only one of them"));
 }
 
 absl::Status Catalog::CheckLastEntry() {

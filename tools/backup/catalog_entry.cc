@@ -152,7 +152,7 @@ Changes<Key, Value> ChangesBetween(const std::map<Key, Value>& before, const std
 // Names become paths, and sizes become memory.
 absl::Status CheckDataObject(const DataObject& object) {
   if (!absl::StartsWith(object.name, "data/") || absl::StrContains(object.name, ".."))
-    return absl::DataLossError(absl::StrCat("'", object.name, "' is no name of a data object"));
+    return absl::DataLossError(absl::StrCat("'", object.name, "' is not a valid name for a data object"));
   for (const StoredRange& range : object.ranges)
     if (range.size > object.size || range.position > object.size - range.size)
       return absl::DataLossError(absl::StrCat("a range of ", range.partition.ToString(), " exceeds ", object.name));

@@ -25,7 +25,8 @@ absl::Status CheckThatCatalogHas(const Catalog& catalog, const RestorePoint& res
 
 absl::Status StateIsLost(const Catalog& catalog, int64_t entry) {
   return absl::DataLossError(absl::StrCat("the object in ", catalog.store().location(), "/", kStateFolder,
-                                          " that sums up entry ", entry, " is missing or damaged"));
+                                          " that holds the catalog's snapshot at entry ", entry,
+                                          " is missing or damaged"));
 }
 
 }  // namespace

@@ -127,17 +127,19 @@ bool WarnOfFlaws(const OpenedBackup& backup, const RestorePlan& plan) {
            "records may be missing",
            absl::StrCat("from offset ", mark.end.value));
     if (mark.may_be_compacted)
-      warn(name, name.topic == kOffsetsTopic
-                     ? "compacted while it was copied, so a group may have an older offset, or none"
-                 : name.topic == kTransactionsTopic
-                     ? "compacted while it was copied, so a transaction that was just ending may be there in part"
-                     : "compacted while it was copied, so a key that changed after the restore point may be missing");
+      warn(name,
+           name.topic == kOffsetsTopic ? "compacted while it was copied, so a group may have an older offset, or none"
+           : name.topic == kTransactionsTopic
+               ? "compacted while it was copied, so a transaction that was just ending may be only partly restored"
+               : "compacted while it was copied, so a key that changed after the restore point may be missing");
     lacks_records |= !mark.is_whole();
   }
   for (const auto& [name, topic] : plan.source.topics)
     if (!topic.settings) warn({name, 0}, "the backup lacks the topic's settings");
   for (const FollowNotice& notice : joiner.Take()) backup.warn(notice.text);
-  if (plan.summary.groups_are_old) backup.warn("the source did not list its groups then: their offsets are older");
+  if (plan.summary.groups_are_old)
+    backup.warn(
+        "the source did not list its groups at this restore point, so the group offsets are from an earlier time");
   return lacks_records;
 }
 
@@ -171,9 +173,9 @@ std::string AdviseIntactRestorePoint(const OpenedBackup& backup, const RestorePo
 }
 
 absl::Status RefuseArchivedCatalog(const OpenedBackup& backup) {
-  return WithExitCode(
-      Annotate(backup.catalog.CheckNothingIsArchived(), "only --accept-gaps restores without a retrieval"),
-      ExitCode::kAuthentication);
+  return WithExitCode(Annotate(backup.catalog.CheckNothingIsArchived(),
+                               "to restore without retrieving the archived objects, add --accept-gaps"),
+                      ExitCode::kAuthentication);
 }
 
 absl::Status RefuseGaps(const RestorePlan& plan, const OpenedBackup& backup) {
@@ -472,9 +474,10 @@ void LostRangeReporter::Report(const PlannedRange& range, const absl::Status& wh
   if (!reported_.emplace(range.partition, range.from).second) return;
   const std::string& topic = range.partition->topic;
   warn_(absl::StrCat(range.partition->ToString(), " has lost offsets ", range.from.value, " to ", range.end.value - 1,
-                     topic == kOffsetsTopic        ? ", so a group may have an older offset, or none"
-                     : topic == kTransactionsTopic ? ", so a transaction that was just ending may be there in part"
-                                                   : ", so a transaction with records there may be missing or partial",
+                     topic == kOffsetsTopic ? ", so a group may have an older offset, or none"
+                     : topic == kTransactionsTopic
+                         ? ", so a transaction that was just ending may be only partly restored"
+                         : ", so a transaction with records there may be missing or partial",
                      ": ", why.message()));
 }
 
@@ -526,7 +529,7 @@ void WarnOfDeletedTopic(const OpenedBackup& backup, const RestorePointSummary& r
       LastRestorePointBefore(backup.catalog, backup.history, topic, deletion);
   if (!last.ok() || *last == nullptr || (*last)->entry >= restore_point.entry) return;
   backup.warn(absl::StrCat("topic ", topic, " was deleted", exists ? " and created again" : "",
-                           " before this restore point; the old one is last in --at '",
+                           " before this restore point; the last restore point with the old topic is --at '",
                            FormatPointInTime((*last)->time), "'"));
 }
 

@@ -199,10 +199,10 @@ class RecordChooser {
 
   std::string Advise(size_t last) const {
     if (last != newest_)
-      return absl::StrCat("they are in an earlier copy, which ends with --at '",
+      return absl::StrCat("they are in an earlier series of restore points, which ends with --at '",
                           FormatPointInTime(backup_.history.restore_points[last].time), "'");
-    return request_.at.empty() ? "add --from-offset 0 to get them, or in consume an --offset"
-                               : "a start without --at gets them; if the topic was created again, --append does";
+    return request_.at.empty() ? "add --from-offset 0 to get them, or an --offset with consume"
+                               : "leave out --at to get them; if the topic was created again, use --append";
   }
 
   absl::Status RemarkOnPrune(const std::map<std::string, ReachedTopic>& topics) {
@@ -255,7 +255,7 @@ class RecordChooser {
     choice_.remarks.push_back(
         absl::StrCat("this range has up to ", Counted(duplicates, "duplicate", "duplicates"), " in ",
                      Counted(names.size(), "partition", "partitions"), " (", ListSomeNames(names, kNamesInReportMax),
-                     "): it has deleted records, and also the copies that a restore or an append has put back"));
+                     "): it includes both deleted records and the copies that a restore or an append wrote back"));
   }
 
   const OpenedBackup& backup_;

@@ -278,10 +278,10 @@ class ClusterAppendRun {
     for (size_t i = 0; i < searches.size(); ++i) {
       const TopicPartition& to = searches[i].partition;
       if (searches[i].found)
-        backup_.warn(
-            absl::StrCat(to.ToString(), " may get records twice: its offset ", searches[i].found->value,
-                         " is as old as they are, and no checkpoint of a restore or append explains it. Look at the "
-                         "records from there on, and leave out those that it has with a range"));
+        backup_.warn(absl::StrCat(
+            to.ToString(), " may get records twice: its offset ", searches[i].found->value,
+            " is as old as the records to append, and no checkpoint of a restore or append explains it. Check the "
+            "records from that offset on, and choose a range without those that the partition already has"));
       else if (!results[i].ok() && !std::exchange(has_failed, true))
         backup_.warn(
             absl::StrCat("topic ", to.topic,
@@ -296,7 +296,7 @@ class ClusterAppendRun {
       if (checkpoint.has_hole && !request_.accepts_gaps)
         return WithExitCode(
             absl::DataLossError(absl::StrCat(
-                to.ToString(), " lacks records that an earlier run has passed; add --accept-gaps to continue")),
+                to.ToString(), " lacks records that an earlier run has skipped; add --accept-gaps to continue")),
             ExitCode::kDivergence);
     }
     return absl::OkStatus();
@@ -330,7 +330,7 @@ class ClusterAppendRun {
         totals, absl::StrCat("restore under another name with --topic-prefix, without --append",
                              AtFlagForRestore(of_restore_point.topics.begin()->second),
                              ". Or delete the topic's offsets in group ", kAppendCheckpointsGroup,
-                             ", and give the next append a range without the records that the topic has got"));
+                             ", and give the next append a range without the records that the topic already has"));
     RestoreOutcome outcome = RestoreOutcome::kPartial;
     if (result.ok()) {
       const absl::Status audited = co_await append.Audit();

@@ -15,9 +15,8 @@ absl::Status FailureOfPartitions(const ClusterRestoreTotals& totals, absl::strin
     return WithExitCode(Annotate(totals.first_failure, "the restore is not finished"), ExitCode::kAuthentication);
 
   const bool is_damage = absl::IsDataLoss(totals.first_failure);
-  const absl::string_view resumes = is_damage
-                                        ? "the same command resumes, and with --accept-gaps it passes what is damaged"
-                                        : "the same command resumes";
+  const absl::string_view resumes =
+      is_damage ? "the same command resumes, and with --accept-gaps it skips damaged data" : "the same command resumes";
   return WithBackupExitCode(
       absl::Status(is_damage ? absl::StatusCode::kDataLoss : absl::StatusCode::kAborted,
                    absl::StrCat(Counted(totals.failed_partitions, "partition is", "partitions are"), " not restored; ",

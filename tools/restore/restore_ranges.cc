@@ -118,7 +118,7 @@ absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, con
     if (last_earlier > place.found)
       warn(absl::StrCat(name.ToString(), ": --to-time ends before offset ", range.to.value,
                         ", but later records have earlier timestamps; --to-offset ", last_earlier.value + 1,
-                        " would include those next to it"));
+                        " would include the nearby ones"));
   }
   return ranges;
 }

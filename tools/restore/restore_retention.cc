@@ -41,7 +41,7 @@ absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const Re
   }
   if (!topics.empty()) return topics;
   return absl::NotFoundError(
-      "the target has no checkpoint of such a topic from a restore point that this backup still has; give --topic, "
+      "the target has no checkpoint of a matching topic from a restore point that this backup still has; give --topic, "
       "--topic-prefix and --rename as for the restore");
 }
 

@@ -73,8 +73,8 @@ class ClusterRestoreRun {
     if (!shortened.ok()) co_return CannotStart(shortened.status());
     for (const std::string& topic : *shortened)
       if (own.contains(topic))
-        target_.Warn(
-            absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
+        target_.Warn(absl::StrCat("topic ", topic,
+                                  " has deleted records since they were restored; --topic-prefix restores them again"));
     // Further partitions get the restore point of those that were restored before. One that is filled again does not.
     SLIP_CO_ASSIGN_OR_RETURN(checkpoints,
                              ChosenCheckpoints(checkpoints.empty() ? std::vector<int32_t>() : request_.partitions));
@@ -136,8 +136,8 @@ class ClusterRestoreRun {
                          topic, " is not; name only the further topics with --topic, or add --at '",
                          FormatPointInTime(plan.summary.time), "'"));
     backup_.warn(
-        "these topics are already restored from an earlier restore point, and get no newer records; for those, "
-        "choose another --topic-prefix");
+        "these topics are already restored from an earlier restore point, and get no newer records; to restore newer "
+        "records, choose another --topic-prefix");
     return absl::OkStatus();
   }
 
@@ -148,9 +148,9 @@ class ClusterRestoreRun {
     if (with_holes.empty()) return absl::OkStatus();
 
     backup_.warn(absl::StrCat(NameInReport("partition", with_holes), with_holes.size() == 1 ? " lacks" : " lack",
-                              " records that an earlier run has passed"));
+                              " records that an earlier run has skipped"));
     if (request_.accepts_gaps) return absl::OkStatus();
-    return WithExitCode(absl::DataLossError("a restore cannot fill a hole; add --accept-gaps to continue, or restore "
+    return WithExitCode(absl::DataLossError("a restore cannot fill a gap; add --accept-gaps to continue, or restore "
                                             "under another name with --topic-prefix"),
                         ExitCode::kDivergence);
   }
@@ -219,7 +219,7 @@ class ClusterRestoreRun {
     }
     const ClusterRestoreTotals totals = restore.Totals();
     if (totals.retention == RestoredRetention::kLimited)
-      backup_.warn("the target refuses endless retention, so it may soon delete the oldest restored records");
+      backup_.warn("the target refuses unlimited retention, so it may soon delete the oldest restored records");
     events_.OnClusterEnd(planned, totals, outcome);
     co_return result;
   }
@@ -228,7 +228,8 @@ class ClusterRestoreRun {
     SLIP_RETURN_IF_ERROR(FailureOfPartitions(totals, "restore under another name with --topic-prefix"));
     if (totals.retention == RestoredRetention::kBelowSource)
       return absl::FailedPreconditionError(
-          "the records are written, but the target keeps less than the source did; raise the topics' retention now");
+          "the records are written, but the target's retention is lower than the source's was; raise the topics' "
+          "retention now");
     if (totals.failed_groups == 0) return absl::OkStatus();
     return absl::AbortedError(absl::StrCat("the records are restored, but the offsets of ",
                                            Counted(totals.failed_groups, "group", "groups"), " are not"));

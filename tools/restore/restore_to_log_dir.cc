@@ -91,7 +91,7 @@ absl::StatusOr<RestoreResult> RestoreToLogDir(const OpenedBackup& backup, const 
   if (result->transactions_are_unsure)
     backup.warn(
         "the backup lacks __transaction_state, so a transaction that ended while the restore point was taken may be "
-        "there in part");
+        "only partly restored");
   WarnOfMissedGroups(request, result->group_names, backup.warn);
   return result;
 }

@@ -15,7 +15,7 @@ namespace {
 
 std::string CrcVerdict(const BatchStream& stream) {
   return stream.crc_valid() ? "is sound"
-                            : fmt::format("has crc {:#010x} for bytes that make {:#010x}", stream.batch().crc(),
+                            : fmt::format("has crc {:#010x}, but its bytes give {:#010x}", stream.batch().crc(),
                                           Crc32c(stream.batch().bytes().subspan(BatchField::kAttributes)));
 }
 

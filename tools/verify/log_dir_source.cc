@@ -233,7 +233,7 @@ absl::Status LogDirSource::AddPartitionsOf(const std::filesystem::path& log_dir)
   SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> properties, ReadMetaProperties(io_, log_dir));
   if (properties || log_dirs_.size() > known) return absl::OkStatus();
   return absl::NotFoundError(absl::StrCat(
-      log_dir.native(), " is no log dir: it holds no partition, which would be a directory named TOPIC-NUMBER"));
+      log_dir.native(), " is not a log dir: it holds no partition, which would be a directory named TOPIC-NUMBER"));
 }
 
 absl::StatusOr<std::unique_ptr<BatchStream>> LogDirSource::Open(const TopicPartition& partition) {

@@ -175,7 +175,7 @@ std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) con
 }
 
 void SidePatterns::WarnOfMisses(const std::set<std::string>& topics, const WarningSink& warn) const {
-  if (const std::string misses = ExplainMisses(topics); !misses.empty()) warn("not all is compared" + misses);
+  if (const std::string misses = ExplainMisses(topics); !misses.empty()) warn("the comparison is incomplete" + misses);
 
   for (const std::string& topic : topics)
     if (IsVendorsOwn(topic) && Matches(topic).value_or(false) && !exclude_.Matches(topic).value_or(false))

@@ -136,7 +136,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
         data.write_bytes(content[:7] + b"\x09" + content[8:])  # the offset, which no batch's CRC covers
         self.check(EXIT_DONE, "verify", self.location, source)
         self.check(EXIT_DIVERGENCE, "verify", self.location, source, "--records")
-        self.assert_one_line(EXIT_DIVERGENCE, [data.name, "another CRC"], "restore", self.location, "--log-dir", self.restored)
+        self.assert_one_line(EXIT_DIVERGENCE, [data.name, "do not match their stored CRC"], "restore", self.location, "--log-dir", self.restored)
         self.assert_one_line(EXIT_CANNOT_START, ["restore_is_unfinished"], "lead", "--log-dir", self.restored)
         data.unlink()
         self.assert_one_line(EXIT_DIVERGENCE, [data.name, "is missing"], "verify", self.location, source)

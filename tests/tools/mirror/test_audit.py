@@ -87,7 +87,7 @@ class AuditTest(AuditTestCase):
 
     def test_a_group_that_a_cluster_refuses_fails_the_run(self):
         self.fill()
-        for cluster, words in (self.target, "the copy refuses the offsets"), (self.source, "the source did not respond, or refused"):
+        for cluster, words in (self.target, "the target refuses the group's offsets"), (self.source, "the source did not respond, or refused"):
             with self.subTest(words):
                 self.refuse_group(cluster)
                 self.assertIn(f"group billing: {words}", self.mirror(*WITH_GROUP, expected=EXIT_DIVERGENCE).stderr)
@@ -341,6 +341,6 @@ class StoredNotesTest(AuditTestCase):
         fetches = []
         self.source.proxy.rules = self.target.proxy.rules = {FETCH: lambda call: fetches.append(call) or call.forward()}
         found = self.gate(EXIT_DONE)
-        for words in "retention.ms=1000", "past its retention", "before the start of the copy":
+        for words in "retention.ms=1000", "past its retention", "before the first copied offset":
             self.assertIn(words, found)
         self.assertEqual(len(fetches), 1, "only the sample that looks for schema ids")

@@ -155,7 +155,7 @@ class ReturnedTopicTest(ReturnTestCase):
         gate = "verify", "--complete", "--source", self.source.address, "--target", self.target.address, "--topic", ".*"
         report = self.check(EXIT_DIVERGENCE, *gate).stdout
         self.assertRegex(report, "not checked: group app: .*plain-0 cannot be judged")
-        self.assertNotRegex(report, "would skip|delete its")
+        self.assertNotRegex(report, "would skip|delete its|delete the group's")
 
         self.restore(self.source, "--apply-retention")
         self.mirror_back("--group", "app")

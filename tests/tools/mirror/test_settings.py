@@ -67,7 +67,7 @@ class RefusedSettingsTest(TwoLeadersTestCase):
         self.check(EXIT_DONE, "backup", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--to", backup, "--until", "caught-up")
         self.refuse("retention.ms".__eq__)
         restore = self.check(EXIT_RUNTIME, "restore", backup, "--target", self.target.proxy.address)
-        self.assertIn("the target keeps less than the source did", restore.stderr)
+        self.assertIn("the target's retention is lower than the source's was", restore.stderr)
         self.assertNotIn("keep all records", restore.stdout)
 
     def hide_settings(self, errors):

@@ -18,7 +18,7 @@ ACCIDENTS = {"deleted": (None, None, DELETE), "neighbours": (None, (0, 15), (1, 
              "cut-and-deleted": ((0, 7), None, None, DELETE)}
 EARLIER = ("none", "part", "lost", "lost-after-backup")
 FLAGS = {"plain": (), "last": ("--last-deletion",), "range": ("--from-offset", 0)}
-ADVICE = re.compile(r"(?:Add|give|is last in) ((?:--at '[^']*' ?|--from-time '[^']*'|--from-offset 0)+)")
+ADVICE = re.compile(r"(?:Add|give|is available with|that has it is) ((?:--at '[^']*' ?|--from-time '[^']*'|--from-offset 0)+)")
 
 
 class ChoiceTest(AppendTestCase):
@@ -86,7 +86,7 @@ class ChoiceTest(AppendTestCase):
             self.back_up()
             self.cluster.delete_records("orders", 0, start)
         refusal = self.append(expected=EXIT_CANNOT_START).stderr
-        self.assertRegex(refusal, "10 records of its last deletion, and 10 of earlier ones .* Add --from-time")
+        self.assertRegex(refusal, "10 records from its last deletion, and 10 from earlier deletions .* Add --from-time")
         self.append("--last-deletion")
         self.assertIn("10 older records, as its retention explains", self.append().stderr)
         self.assertEqual(self.values(), old([*range(20, 30), *range(10, 20)]))

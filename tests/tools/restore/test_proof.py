@@ -70,7 +70,7 @@ class ClaimTest(RestoreTestCase):
     def test_a_restore_that_pauses_with_the_claim_loses_it(self):
         others = []
         self.after_response(OFFSET_FETCH, 2, lambda: others.append(self.restore(name="other")))
-        self.assertIn("has lost its claim", self.restore(expected=EXIT_RUNTIME).stderr)
+        self.assertIn("lost its lock on the topics", self.restore(expected=EXIT_RUNTIME).stderr)
         self.assertEqual((others[0].complaints, self.target.read("other", 0), self.target.read("orders", 0)), ([], RECORDS, {}))
         self.restore()
         self.assertEqual(self.target.read("orders", 0), RECORDS)
@@ -94,7 +94,7 @@ class ClaimTest(RestoreTestCase):
             has_begun.wait(60)
 
         self.after_response(OFFSET_FETCH, 1, begin_other)
-        self.assertIn("another restore has just begun topic orders", self.restore(expected=EXIT_CANNOT_START).stderr)
+        self.assertIn("another restore has just started on topic orders", self.restore(expected=EXIT_CANNOT_START).stderr)
         may_write.set()
         self.assertEqual((others[0].wait(), self.target.read("orders", 0)), (EXIT_DONE, RECORDS))
 
@@ -106,7 +106,7 @@ class ClaimTest(RestoreTestCase):
     def test_a_target_without_groups_gets_one_line(self):
         self.target.proxy.lacks = {JOIN_GROUP}
         [line] = self.restore().complaints
-        self.assertIn("cannot claim them", line)
+        self.assertIn("cannot lock them", line)
         self.assertEqual(self.target.read("orders", 0), RECORDS)
 
 
@@ -206,7 +206,7 @@ class RetentionTest(RestoreTestCase):
         self.target = self.new_cluster("hosted", "--property", f"log.retention.ms={YEAR}")
         self.target.proxy.rules = dict.fromkeys((CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS), refuse_endless)
         for name in ("untouched", "changed"):
-            self.assertIn("refuses endless retention", self.restore(name=name).stderr)
+            self.assertIn("refuses unlimited retention", self.restore(name=name).stderr)
         self.target.set("changed", "retention.ms", DAY)
         for name, value in (("untouched", WEEK), ("changed", DAY)):
             self.restore("--apply-retention", name=name)

@@ -85,7 +85,7 @@ class RestoreToClusterTest(RestoreTestCase):
         self.use_leader("target")
         self.into_cluster()
         self.delete_records("orders", 1)
-        self.assertIn("has deleted restored records", self.into_cluster(expected=EXIT_DIVERGENCE).stderr)
+        self.assertIn("has deleted records since they were restored", self.into_cluster(expected=EXIT_DIVERGENCE).stderr)
         self.delete_records("orders", 2)
         self.into_cluster()
         self.assertEqual(self.consume("orders"), ["a", "b"])

@@ -133,7 +133,7 @@ class ClustersGateTest(GateTestCase):
         self.source.produce("orders", 0, range(10, 15))
         self.mirror()
         self.replace_newest("target", size)
-        self.assertIn("others have written at their offsets", self.mirror(expected=EXIT_DIVERGENCE).stderr)
+        self.assertIn("other producers have written at their offsets", self.mirror(expected=EXIT_DIVERGENCE).stderr)
 
     def test_retention_during_the_check_raises_no_alarm(self):
         def delete_before_search_by_time(call):

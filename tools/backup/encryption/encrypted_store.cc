@@ -80,7 +80,8 @@ class EncryptedStore final : public ObjectStore {
     }
     SLIP_ASSIGN_OR_RETURN(const std::string bytes, sealed_->Read(name));
     const absl::StatusOr<Secret> master = keys_.MasterKey();
-    if (absl::IsNotFound(master.status())) return NameDamaged(name, absl::DataLossError("it is part of no backup"));
+    if (absl::IsNotFound(master.status()))
+      return NameDamaged(name, absl::DataLossError("it does not belong to a backup"));
     if (!master.ok()) return master.status();
     absl::StatusOr<std::string> content = UnsealText(*master, name, bytes);
     if (!content.ok()) return NameDamaged(name, content.status());

@@ -76,9 +76,9 @@ absl::StatusOr<std::string> KeyRing::ReadClusterId() {
   const absl::StatusOr<BackupFile> file = ParseBackupFile(store_.location(), store_.Read(kBackupFile));
   if (!file.ok() && !absl::IsNotFound(file.status()) && !absl::IsDataLoss(file.status())) return file.status();
   if (file.ok() && file->key_check.empty())
-    return absl::UnauthenticatedError(
-        absl::StrCat(store_.location(),
-                     " is not encrypted; leave out --key-file. Only a new backup, in another place, can have one"));
+    return absl::UnauthenticatedError(absl::StrCat(
+        store_.location(),
+        " is not encrypted; leave out --key-file. Only a new backup, in another location, can be encrypted"));
   if (const std::lock_guard lock(mutex_); !is_open_) {
     const absl::Status opened = Open(file);
     if (absl::IsDataLoss(opened)) damage_ = opened;
@@ -91,7 +91,7 @@ absl::StatusOr<std::string> KeyRing::ReadClusterId() {
     return absl::AbortedError(
         absl::StrCat("another backup has begun in ", store_.location(), "; run only one of them"));
   return absl::DataLossError(
-      absl::StrCat(store_.location(), "/", kBackupFile, " is damaged: its key_check is not that of the catalog"));
+      absl::StrCat(store_.location(), "/", kBackupFile, " is damaged: its key_check does not match the catalog"));
 }
 
 absl::Status KeyRing::Open(const absl::StatusOr<BackupFile>& file) {
@@ -147,7 +147,7 @@ absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& che
                                             "use another key"));
   if (opens_other)
     return absl::DataLossError(
-        absl::StrCat(store_.location(), " is damaged: its ", kKeysFolder, " are those of another backup"));
+        absl::StrCat(store_.location(), " is damaged: its ", kKeysFolder, " belong to another backup"));
   return absl::UnauthenticatedError(absl::StrCat("wrong key: --key-file opens none of the keys of ", store_.location(),
                                                  HintAtWrongKey(user_key_.Reveal())));
 }
@@ -286,16 +286,17 @@ absl::Status KeyRing::Remove(const std::string& id) {
     return absl::InvalidArgumentError(
         absl::StrCat(store_.location(), " has no key with this --id; `slipstream backup key list` shows the ids"));
   if (id == own_id_)
-    return absl::InvalidArgumentError(absl::StrCat(id, std::ranges::count(keys, false, &ListedKey::is_removed) == 1
-                                                           ? " is the last key; add another one first"
-                                                           : " is the key of --key-file; use one that stays"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(id, std::ranges::count(keys, false, &ListedKey::is_removed) == 1
+                             ? " is the last key; add another one first"
+                             : " is the key of --key-file; use a key that you are keeping"));
   SLIP_RETURN_IF_ERROR(NoteRemoval(id));
   // Of two users who remove each other's key, at least one finds the other's note.
   SLIP_ASSIGN_OR_RETURN(const bool is_own_removed, IsRemoved(own_id_));
   if (is_own_removed) {
     SLIP_RETURN_IF_ERROR(store_.Delete(NameOfKeyRemoval(id)));
-    return absl::AbortedError(
-        absl::StrCat("somebody has begun to remove ", own_id_, ", the key of --key-file; use one that stays"));
+    return absl::AbortedError(absl::StrCat("somebody has begun to remove ", own_id_,
+                                           ", the key of --key-file; use a key that you are keeping"));
   }
   // Without its copy, a damaged original would count as damage again. A saved keys/ has that original intact.
   SLIP_ASSIGN_OR_RETURN(const StoredKeys stored, ReadOwnKeys());

@@ -77,7 +77,7 @@ bool UnsealBlock(const BlockCipher& cipher, uint64_t number, absl::string_view b
   return false;
 }
 
-absl::Status SealedObjectIsCutOff() { return absl::DataLossError("it is cut off"); }
+absl::Status SealedObjectIsCutOff() { return absl::DataLossError("it is truncated"); }
 
 }  // namespace
 
@@ -152,7 +152,7 @@ absl::Status UnsealRange(const Secret& key, absl::string_view name, absl::string
     if (block.substr(0, kSealSaltBytes) != salt ||
         !UnsealBlock(cipher, number, block, is_all_wanted ? into.data() : partly_wanted.data()))
       return absl::DataLossError(absl::StrCat("the ", block.size(), " bytes from ", number * kSealedBlockBytes,
-                                              " on are not those that were stored under this name"));
+                                              " on differ from the bytes that were stored under this name"));
     into = into.subspan(is_all_wanted ? size : partly_wanted.copy(into.data(), into.size(), std::min(skipped, size)));
     skipped = 0;
   }

@@ -41,7 +41,8 @@ absl::StatusOr<Secret> StretchUserKey(const Secret& user_key, const StoredKey& s
                      reinterpret_cast<unsigned char*>(stretched.data()), stretched.size()) == 1)
     return SecretOfWiped(stretched);
   ERR_clear_error();
-  return absl::InternalError("OpenSSL fails at scrypt, which an encrypted backup needs; it has none in FIPS mode");
+  return absl::InternalError(
+      "OpenSSL fails at scrypt, which an encrypted backup needs; scrypt is not available in FIPS mode");
 }
 
 std::optional<StoredKey> ParseStoredKey(const std::string& id, const std::string& text) {

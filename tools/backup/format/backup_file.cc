@@ -75,7 +75,7 @@ absl::Status CheckPlaceOfNewBackup(ObjectStore& store) {
   for (const auto& [location, text] : store.ReadAbove(kBackupFile)) {
     const nlohmann::json json = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
     if (json.is_object() && json.contains("format") && json.contains("cluster_id"))
-      return refuse(" lies within the backup ", location, "; choose a --to beside that one");
+      return refuse(" lies within the backup ", location, "; choose a --to outside that backup");
   }
   for (const char* folder : {kDataFolder, kLogFolder, kStateFolder, kHorizonFolder, kPrunedFolder, kProbeFolder}) {
     SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, store.List(folder, ""));

@@ -107,7 +107,7 @@ absl::Status RangeReader::Check(Read& read, const ObjectDownloads::Download& dow
   if (!result.ok() || Crc32c(read.bytes) == range.crc) return result;
   return absl::DataLossError(absl::StrCat(store.location(), "/", name, " is damaged: the ", range.size, " bytes from ",
                                           range.position, " on, of ", range.partition->ToString(),
-                                          ", have another CRC than when they were stored"));
+                                          ", do not match their stored CRC"));
 }
 
 }  // namespace slipstream

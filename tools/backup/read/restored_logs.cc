@@ -98,9 +98,9 @@ absl::StatusOr<ByteSpan> RestoredLogs::Append(const RestorePointReader::Batches&
   Log& restored = logs_.at(*batches.partition);
   if (batches.lost) SLIP_RETURN_IF_ERROR(unfinished_.SetHole(*batches.partition, true));
   if (batches.lost && *batches.lost < restored.kept_end)
-    return absl::AbortedError(absl::StrCat(
-        "the store has lost offset ", batches.lost->value,
-        " since an earlier run wrote it. Save the partition's files if you need them: the next run begins it again"));
+    return absl::AbortedError(absl::StrCat("the store has lost offset ", batches.lost->value,
+                                           " since an earlier run wrote it. Save the partition's files if you need "
+                                           "them: the next run restores the partition from the start"));
   SLIP_RETURN_IF_ERROR(CheckKeptEnd(restored, batches.bytes));
   ByteSpan bytes = batches.bytes;
   for (BatchWalker walker(bytes); walker.Next() && walker.batch().base_offset() < restored.kept_end;)
@@ -130,9 +130,9 @@ absl::Status RestoredLogs::CheckKeptEnd(Log& restored, ByteSpan batches) {
     SLIP_ASSIGN_OR_RETURN(const bool has_batch, kept.Next());
     if (has_batch && kept.header().base_offset() == wanted.base_offset() && kept.header().crc() == wanted.crc()) break;
     SLIP_RETURN_IF_ERROR(unfinished_.SetHole(restored.log->partition(), true));
-    return absl::AbortedError(
-        absl::StrCat("its log has another batch before offset ", restored.kept_end.value,
-                     " than the backup. Save the partition's files if you need them: the next run begins it again"));
+    return absl::AbortedError(absl::StrCat("its log has another batch before offset ", restored.kept_end.value,
+                                           " than the backup. Save the partition's files if you need them: the next "
+                                           "run restores the partition from the start"));
   }
   return absl::OkStatus();
 }

@@ -87,8 +87,7 @@ absl::Status DamageAsError(const std::string& location, const DamagedObjects& ob
     sentences.emplace_back("Delete backup.json, and the next start of the backup writes it again");
   if (!is_noted) sentences.emplace_back(kRecheckAdvice);
   if (std::ranges::any_of(objects, is_key))
-    sentences.emplace_back(
-        "Bring back the key's earlier version, or run `backup key remove` and `backup key add` for it");
+    sentences.emplace_back("Restore the key's earlier version, or run `backup key remove` and `backup key add` for it");
   return WithTrouble(absl::DataLossError(absl::StrJoin(sentences, ". ")), TroubleKind::kStoreDamaged);
 }
 

@@ -19,7 +19,7 @@ constexpr uint64_t kComparedObjectBytesMax = 4 << 20;
 
 absl::Status CheckObjectName(absl::string_view name) {
   const auto malformed = [name] {
-    return absl::InvalidArgumentError(absl::StrCat("'", absl::CHexEscape(name), "' is no name of an object"));
+    return absl::InvalidArgumentError(absl::StrCat("'", absl::CHexEscape(name), "' is not a valid object name"));
   };
   if (name.empty()) return malformed();
   for (const absl::string_view part : absl::StrSplit(name, '/'))

@@ -83,7 +83,7 @@ absl::StatusOr<S3Address> FindS3Address(const std::string& location, const S3Set
   address.region = settings.region.empty() ? FindAwsRegion(settings.profile, outside) : settings.region;
   if (address.region.empty()) address.region = address.is_google ? "auto" : "us-east-1";
   if (!IsS3Region(address.region))
-    return absl::InvalidArgumentError(absl::StrCat("'", address.region, "' is no region, such as eu-west-1"));
+    return absl::InvalidArgumentError(absl::StrCat("'", address.region, "' is not a region name, such as eu-west-1"));
   const AwsOutside configured = WithSettingsOfProfile(settings.profile, outside);
   address.service = absl::StrCat(configured.IsOn("AWS_USE_FIPS_ENDPOINT") ? "s3-fips" : "s3",
                                  configured.IsOn("AWS_USE_DUALSTACK_ENDPOINT") ? ".dualstack" : "");

@@ -72,7 +72,8 @@ absl::StatusOr<WebTransferResponse> S3Client::Attempt(const S3Request& request) 
         return absl::UnavailableError(
             absl::StrCat(server, " responds ", DescribeS3Response(response, credentials.keys)));
       if (!request.is_whole || request.is_whole(response)) return response;
-      return absl::UnavailableError(absl::StrCat(server, " sends a response that is incomplete, or not one of S3"));
+      return absl::UnavailableError(
+          absl::StrCat(server, " sends a response that is incomplete, or is not an S3 response"));
     }
     if (request.expects && request.expects(response)) return response;
 

@@ -81,9 +81,10 @@ std::string RemedyForS3Refusal(const WebTransferResponse& response, absl::string
   const std::string code = S3ErrorCode(response), region = RegionOfS3Bucket(response);
   if (code == "NoSuchBucket") return "create the bucket, or check its name and the endpoint";
   if (code == "InvalidObjectState")
-    return "the object is archived: bring it back with `aws s3api restore-object`, and try again when that has ended";
+    return "the object is archived: bring it back with `aws s3api restore-object`, and try again when the retrieval "
+           "has finished";
   if (code == "RequestTimeTooSkewed") return "set this machine's clock";
-  if (IsS3ObjectLocked(code)) return "the bucket's lock protects the object: try again when that has ended";
+  if (IsS3ObjectLocked(code)) return "the bucket's lock protects the object: try again when the lock has ended";
   if (code == "IllegalLocationConstraintException") return "name the bucket's region with --region";
   if (code == "InvalidStorageClass") return "choose a storage class that this store has";
   if (AreS3KeysRefused(code)) return absl::StrCat("check the keys from ", origin_of_keys);

@@ -56,7 +56,8 @@ absl::Status CheckS3Settings(const S3Settings& settings) {
     return absl::InvalidArgumentError("a KMS key needs the encryption aws:kms or aws:kms:dsse");
   for (const std::string& value : {settings.kms_key_id, settings.storage_class})
     if (!std::ranges::all_of(value, absl::ascii_isgraph))
-      return absl::InvalidArgumentError(absl::StrCat("'", absl::CHexEscape(value), "' is no KMS key or storage class"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", absl::CHexEscape(value), "' is not a valid KMS key or storage class"));
   return absl::OkStatus();
 }
 
@@ -143,8 +144,8 @@ class S3Store final : public ObjectStore {
       if (!page.is_truncated) break;
       const NamedValues next = {{"continuation-token", page.continuation_token}};
       if (page.continuation_token.empty() || next == from)
-        return absl::UnauthenticatedError(
-            absl::StrCat("cannot list ", client_.NameOf(folder), ": the store lacks the paging of ListObjectsV2"));
+        return absl::UnauthenticatedError(absl::StrCat("cannot list ", client_.NameOf(folder),
+                                                       ": the store does not support ListObjectsV2 pagination"));
       from = next;
     }
     std::ranges::sort(objects, {}, &StoredObject::name);

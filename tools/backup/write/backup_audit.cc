@@ -140,7 +140,7 @@ std::vector<TopicFacts> BackupAudit::ListTopics(const RestorePoint& restore_poin
       AddMark(mark, name.partition, tail == nullptr ? mark.end : tail->end, topic);
       if (promise == Promise::kGoal) topic.notes[name.partition].goal = mark.end;
       // The next restore point begins after a gap.
-      if (promise == Promise::kRunning) topic.notes[name.partition].gap_excuse = "the backup goes on after a gap";
+      if (promise == Promise::kRunning) topic.notes[name.partition].gap_excuse = "the backup continues after a gap";
     }
   }
   return topics;

@@ -132,7 +132,7 @@ absl::Status PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset di
   reporter_.Report(partition.name,
                    {NoticeKind::kTruncation, NoticeSeverity::kWarning,
                     "the source has lost records, as after an unclean leader election",
-                    "restore points that were taken while the source had them keep them"},
+                    "restore points taken before the loss still have these records"},
                    DescribeOffsets(*fork, partition.tail.end), OffsetRange{*fork, partition.tail.end});
   spool_.BeforeJump(partition);
   ForkTail(partition.tail, *fork, spool_.NewBranch());
@@ -186,7 +186,7 @@ absl::Status PartitionCopier::OnOutOfRange(SourcePartition& partition, Offset lo
     ++totals_.gaps;
     reporter_.Report(partition.name,
                      {NoticeKind::kGap, NoticeSeverity::kWarning, "the source deleted records before they were copied",
-                      "the backup goes on after them"},
+                      "the backup continues with the next available record"},
                      DescribeOffsets(tail.end, log_start), OffsetRange{tail.end, log_start});
   }
   spool_.BeforeJump(partition);

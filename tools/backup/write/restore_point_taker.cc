@@ -190,7 +190,7 @@ void RestorePointTaker::NoteSuddenLosses(const RestorePoint& next) {
     reporter_.Report({.kind = NoticeKind::kPartition,
                       .text = absl::StrCat(
                           "topic ", loss.topic, " has shrunk from ", loss.before, " to ", loss.after,
-                          " records at the source; the old ones are last in --at '",
+                          " records at the source; the last restore point with the old records is --at '",
                           absl::FormatTime("%Y-%m-%d %H:%M:%E3S %Ez",
                                            absl::FromUnixMillis(loss.last_restore_point.value), absl::LocalTimeZone()),
                           "'")});

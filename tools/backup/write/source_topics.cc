@@ -197,7 +197,8 @@ void SourceTopics::Remove(std::string topic, const std::string& why) {
 
 void SourceTopics::LeaveOutUnreadable() {
   for (const auto& [topic, consequence] :
-       {std::pair(kOffsetsTopic, "the offsets of groups are asked for, and may not match transactions exactly"),
+       {std::pair(kOffsetsTopic,
+                  "group offsets are read with OffsetFetch instead, and may not match transactions exactly"),
         std::pair(kTransactionsTopic,
                   "a transaction that ends while a restore point is taken may be restored in part")}) {
     const auto first = partitions_.find({topic, 0});

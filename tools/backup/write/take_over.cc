@@ -60,7 +60,7 @@ absl::StatusOr<Catalog> TakeOverBackup(ObjectStore& store, const BackupConfig& c
     SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> newer, ListNumbers(store, kLogFolder, last.number));
     if (!newer.empty())
       return absl::AbortedError(absl::StrCat("another backup writes to ", store.location(), ": ", *other,
-                                             ". Stop that one first, or choose another --to"));
+                                             ". Stop that backup first, or choose another --to"));
     if (is_first && wait > 2 * kHeartbeatDelayMax)
       on_wait(absl::StrCat("waiting up to ", std::chrono::ceil<std::chrono::seconds>(wait).count(),
                            " s to see whether ", *other, " still writes to ", store.location()));

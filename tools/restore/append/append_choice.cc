@@ -75,9 +75,9 @@ class AppendChooser {
     SLIP_ASSIGN_OR_RETURN(std::optional<size_t> last,
                           request_.restore_points.FindLastWith(request_.topic, request_.IndexOf(at) + 1));
     if (!last || (!restore_.at.empty() && *last != request_.IndexOf(at))) {
-      choice_.remarks.push_back(absl::StrCat("the backup has no topic ", request_.topic,
-                                             restore_.at.empty() ? "" : " at that time",
-                                             last ? "; it is last in " + request_.AtFlagOf(*last) : ""));
+      choice_.remarks.push_back(
+          absl::StrCat("the backup has no topic ", request_.topic, restore_.at.empty() ? "" : " at that time",
+                       last ? "; the last restore point that has it is " + request_.AtFlagOf(*last) : ""));
       return std::nullopt;
     }
     SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const newest, request_.At(*last));
@@ -144,8 +144,8 @@ class AppendChooser {
     SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const since, request_.At(span.since));
     return absl::FailedPreconditionError(absl::StrCat(
         "topic ", request_.topic, " lacks up to ",
-        Counted(CountOffsetsOf(RecordsSince(*lacking, *since)), "record", "records"), " of its last deletion, and ",
-        accident.older_kept, " of earlier ones that its retention would have kept. Add ", accident.flag_for_all,
+        Counted(CountOffsetsOf(RecordsSince(*lacking, *since)), "record", "records"), " from its last deletion, and ",
+        accident.older_kept, " from earlier deletions that its retention would have kept. Add ", accident.flag_for_all,
         " for all of them, or --last-deletion"));
   }
 
@@ -225,7 +225,7 @@ class AppendChooser {
                         words.empty() ? "of this backup" : "that " + words + " chooses",
                         ", except those that were restored or appended before",
                         lacking_.has_deleted_copies() && !words.empty()
-                            ? ". If it has deleted those again, --append without --at and range finds them"
+                            ? ". If those records were deleted again, --append without --at or a range finds them"
                             : "");
   }
 

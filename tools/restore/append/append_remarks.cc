@@ -34,8 +34,8 @@ class AppendRemarker {
     // Kafka deletes the checkpoints with their topic.
     if (!is_same_topic_ && request_.HasIdsOfTarget(then_) && earlier_.noted == nullptr && HasGotOtherLife())
       Say("topic ", topic_,
-          " has got the records of another deleted topic of this name. If one of the two had got the other's records "
-          "by a restore or an append, they are duplicated");
+          " already has the records of another deleted topic of this name. If a restore or an append had copied "
+          "records between those two topics, these records are duplicated");
     return std::move(remarks_);
   }
 
@@ -65,7 +65,7 @@ class AppendRemarker {
     SLIP_ASSIGN_OR_RETURN(const int64_t older, count_between(first, span_.since));
     if (older > 0)
       Say("topic ", topic_, " also lacks up to ", Counted(older, "older record", "older records"),
-          span_.are_older_expired ? ", as its retention explains; to append them too, raise it and give "
+          span_.are_older_expired ? ", as its retention explains; to append them too, raise the retention and give "
                                   : "; to append them too, give ",
           is_same_topic_ ? "" : request_.AtFlagOf(span_.restore_point) + " ", "--from-offset 0");
     SLIP_ASSIGN_OR_RETURN(const int64_t out_of_reach, count_between(oldest, first));
@@ -155,10 +155,11 @@ class AppendRemarker {
       SLIP_ASSIGN_OR_RETURN(const std::optional<size_t> since, lacking_.FindLastRestorePointWithSome(*last));
       if (!since) continue;
       const bool needs_range = since != last || !request_.HasIdsOfTarget(then_) || earlier_.has_unknown_restore;
-      Say(is_same_topic_ ? "an" : "an even", " earlier topic ", topic_, " is last in ", request_.AtFlagOf(*last),
+      Say(is_same_topic_ ? "an" : "an even", " earlier topic ", topic_, " is available with ", request_.AtFlagOf(*last),
           needs_range ? " --from-offset 0" : "",
-          is_same_topic_ ? ""
-                         : ". If the later one had got its records by a restore or an append, that duplicates them");
+          is_same_topic_
+              ? ""
+              : ". If its records were restored or appended to the later topic, appending both topics duplicates them");
       return absl::OkStatus();
     }
   }

@@ -56,7 +56,7 @@ class EarlierWritesReader {
             : absl::StrCat("; finish it first, from topic ", checkpoint.source_topic, " and with ",
                            checkpoint.range_flags.empty() ? "no --at and no range" : checkpoint.range_flags),
         ". If it cannot finish, delete the topic's offsets in group ", kAppendCheckpointsGroup,
-        ", and give the next append a range without the records that the topic has got"));
+        ", and give the next append a range without the records that the topic already has"));
   }
 
   absl::Status ReadEarlierRestore(int32_t partition, const RestoreCheckpoint& checkpoint) {

@@ -144,7 +144,7 @@ void LackingRecords::TakeOutUnsure(const Present& present, size_t restore_point,
   const OffsetRange offsets = unsure.bounds();
   const bool takes_them = request_.restore.from_offset && request_.restore.to_offset && earlier_.noted == nullptr;
   remarks_[{life, present.partition}] =
-      absl::StrCat(request_.in_use.name, "-", present.partition, " has got offsets ", offsets.from.value, " to ",
+      absl::StrCat(request_.in_use.name, "-", present.partition, " received offsets ", offsets.from.value, " to ",
                    offsets.to.value - 1, " before, and lacks an unknown part of them; ",
                    takes_them ? "this append duplicates the others"
                               : absl::StrCat(request_.AtFlagOf(restore_point), " --partition ", present.partition,

@@ -48,7 +48,7 @@ absl::Status CheckCheckpointsFit(const AppendChoice& choice) {
         checkpoint.append->earlier.empty()
             ? "; or choose fewer transactions with --at or a range"
             : absl::StrCat("; or delete the topic's offsets in group ", kAppendCheckpointsGroup,
-                           ", and give a range without the records that it has got")));
+                           ", and give a range without the records that the topic already has")));
   }
   return absl::OkStatus();
 }
@@ -110,8 +110,9 @@ absl::Status CheckAppendedTopic(const TopicInUse& topic, const std::string& from
                      " and had ", described.partitions, "; add the others with: kafka-topics.sh --bootstrap-server ",
                      brokers, " --alter --topic ", topic.name, " --partitions ", described.partitions));
   if (count > described.partitions)
-    warn(absl::StrCat("topic ", topic.name, " has ", count, " partitions and had ", described.partitions,
-                      "; records keep their partition, so old and new records of a key may lie in different ones"));
+    warn(
+        absl::StrCat("topic ", topic.name, " has ", count, " partitions and had ", described.partitions,
+                     "; records keep their partition, so old and new records of a key may be in different partitions"));
   return absl::OkStatus();
 }
 

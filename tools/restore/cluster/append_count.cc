@@ -31,7 +31,7 @@ absl::Status AppendIsSpoiled(absl::string_view why) {
 
 absl::Status HasLostAppended(Offset below) {
   return AppendIsSpoiled(absl::StrCat("the target has lost records below offset ", below.value,
-                                      " that it had confirmed, as after an unclean leader election"));
+                                      " that it had acknowledged, as after an unclean leader election"));
 }
 
 absl::Status HasDeletedAppended(Offset first, Offset log_start) {

@@ -81,7 +81,7 @@ asio::awaitable<absl::Status> ClusterAppend::StoreFirstCheckpoints(ProducerStamp
                            co_await target_.FindBegunByOther(std::move(unrestored)));
   if (taken)
     co_return absl::AlreadyExistsError(
-        absl::StrCat("another restore has just begun topic ", *taken, "; let it finish"));
+        absl::StrCat("another restore has just started on topic ", *taken, "; let it finish"));
   co_return co_await StoreChangedCheckpoints(target_, partitions_);
 }
 
@@ -107,7 +107,7 @@ asio::awaitable<absl::Status> ClusterAppend::Audit() {
   for (const auto& [name, partition] : partitions_) {
     const RestoreCheckpoint& checkpoint = partition.checkpoint;
     if (checkpoint.next.target.value != checkpoint.append->records.count && !checkpoint.has_hole)
-      co_return absl::FailedPreconditionError(absl::StrCat(partition.copy.target.ToString(), " has got ",
+      co_return absl::FailedPreconditionError(absl::StrCat(partition.copy.target.ToString(), " has received ",
                                                            checkpoint.next.target.value, " records instead of ",
                                                            checkpoint.append->records.count));
     unproven.push_back(&partition);

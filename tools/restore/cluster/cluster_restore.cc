@@ -201,7 +201,7 @@ asio::awaitable<absl::Status> ClusterRestore::StoreFirstCheckpoints(std::vector<
                                                                     ProducerStamp producer) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<std::string> taken, co_await target_.FindBegunByOther(fresh));
   if (taken)
-    co_return absl::AlreadyExistsError(absl::StrCat("another restore has just begun topic ", *taken,
+    co_return absl::AlreadyExistsError(absl::StrCat("another restore has just started on topic ", *taken,
                                                     "; let it finish, or run this again if it has stopped"));
   SLIP_CO_ASSIGN_OR_RETURN(const auto ends, co_await EndsOfEmpty(std::move(fresh)));
   for (auto& [name, partition] : partitions_) {

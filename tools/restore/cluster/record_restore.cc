@@ -39,8 +39,8 @@ absl::Status JudgeCount(const RecordCount& count, const std::optional<LastRecord
   if (absl::IsOutOfRange(count.status)) return CannotResume(count.status.message());
   if (!count.status.ok() || CompareContents(at_target, count.last) != Sameness::kDifferent) return count.status;
   return CannotResume(
-      "its last record is not the one that the backup has there. Objects may have been lost or repaired since the "
-      "restore began; restore under another name with --topic-prefix");
+      "its last record differs from the backup's record at that position. Objects may have been lost or repaired since "
+      "the restore began; restore under another name with --topic-prefix");
 }
 
 }  // namespace
@@ -235,7 +235,8 @@ absl::Status RecordRestore::CheckSameTopic(const RestoredPartition& partition) c
     return absl::OkStatus();
   constexpr char kIsNew[] = "its topic was deleted and created again";
   if (!appends_) return NotOnlyRestored(kIsNew);
-  return absl::AbortedError(absl::StrCat(kIsNew, ". The next run begins again, unless the new one has got a batch"));
+  return absl::AbortedError(
+      absl::StrCat(kIsNew, ". The next run starts over, unless a batch was already written to the new topic"));
 }
 
 asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end) {
@@ -322,7 +323,7 @@ void RecordRestore::ReportStandstill() {
 void RecordRestore::LookForPosition(MirroredPartition& partition, LostPosition lost) {
   if (lost.is_fenced)
     return StopPartition(partition, MirrorState::kFailed,
-                         absl::AbortedError("another restore writes it; run only one"));
+                         absl::AbortedError("another restore writes to this partition; run only one"));
   pump_.Detach(partition);
   partition.BecomeFindingPosition(lost.why);
   lost_[&partitions_.at(partition.source)] = std::move(lost);

@@ -141,14 +141,15 @@ asio::awaitable<absl::Status> BeginWithClaim(asio::io_context& io, const ClientC
   RestoreClaim claim(io, client, target);
   const absl::Status claimed = co_await claim.Take();
   if (!claimed.ok())
-    target.Warn(absl::StrCat("start no second restore of these topics, because this one cannot claim them: ",
+    target.Warn(absl::StrCat("do not start a second restore of these topics, because this restore cannot lock them: ",
                              claimed.message(), "; allow this client to READ group ", kRestoreClaimGroup));
   absl::Status result = co_await store(producer);
   if (result.ok() && claimed.ok()) {
     const absl::StatusOr<bool> is_held = co_await claim.IsStillHeld();
     if (!is_held.value_or(false))
       result = absl::AbortedError(
-          "this restore has lost its claim before it wrote a record; unless another one runs, run it again");
+          "this restore lost its lock on the topics before it wrote a record; run it again, unless another restore is "
+          "running");
   }
   co_await claim.Release();
   co_return result;

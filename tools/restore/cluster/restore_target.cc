@@ -150,7 +150,8 @@ asio::awaitable<absl::Status> RestoreTarget::StoreCheckpoints(Checkpoints checkp
 
 asio::awaitable<absl::Status> RestoreTarget::ReadAppends(bool only_looks) {
   if (refuses_checkpoints_)
-    co_return LacksAppendCheckpoints(absl::PermissionDeniedError("it does not show those of restores"));
+    co_return LacksAppendCheckpoints(
+        absl::PermissionDeniedError("the target denies access to the checkpoints of restores"));
 
   absl::StatusOr<Checkpoints> present = co_await ReadPresentAppends(only_looks);
   if (absl::IsDataLoss(present.status())) co_return present.status();
@@ -173,7 +174,7 @@ asio::awaitable<absl::StatusOr<RestoreTarget::Checkpoints>> RestoreTarget::ReadP
     if (!checkpoint || !checkpoint->append)
       co_return absl::DataLossError(absl::StrCat("group ", kAppendCheckpointsGroup, " has a checkpoint of topic ",
                                                  partition.topic,
-                                                 " that this release cannot read; use the one that wrote it"));
+                                                 " that this release cannot read; use the release that wrote it"));
     if (!AreDifferentTopics(checkpoint->target_topic_id, there->second.topic_id))
       present[partition] = *std::move(checkpoint);
   }

@@ -59,8 +59,9 @@ asio::awaitable<absl::Status> TryToCommitGroup(RestoreTarget& target, const std:
 }
 
 void ReportRefusedGroup(const RestoreTarget& target, const std::string& group, const absl::Status& refusal) {
-  const absl::string_view why =
-      IsForMembersOnly(KafkaErrorOf(refusal)) ? "it has members now; stop them, and run this again" : refusal.message();
+  const absl::string_view why = IsForMembersOnly(KafkaErrorOf(refusal))
+                                    ? "it has members now; stop the consumers, and run this again"
+                                    : refusal.message();
   target.notice()({.severity = NoticeSeverity::kError,
                    .text = absl::StrCat("the offsets of group ", group, " are not restored: ", why)});
 }

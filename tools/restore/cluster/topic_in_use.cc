@@ -101,7 +101,7 @@ absl::Status TopicInUse::CheckIsNotCompacted() const {
   const std::optional<std::string> policy = ValueInUse(*this, kCleanupPolicy);
   if (!policy)
     return absl::FailedPreconditionError(
-        absl::StrCat("the target does not tell the cleanup.policy of topic ", name,
+        absl::StrCat("the target does not report the cleanup.policy of topic ", name,
                      ", which may be compacted; allow this client to DESCRIBE_CONFIGS it"));
   if (IsCompacting(*policy))
     return RefuseBySetting(*this, kCleanupPolicy,

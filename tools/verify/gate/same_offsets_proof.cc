@@ -39,7 +39,7 @@ asio::awaitable<absl::StatusOr<NotesOfLinks>> ReadNotesOfLinks(AuditedSide& copy
     if (const bool goes_on = co_await retries.AwaitNextTry(); !goes_on) break;
     traces = co_await ReadTracesOfLinks(cluster.admin(), source_cluster);
   }
-  SLIP_CO_RETURN_IF_ERROR(Annotate(traces.status(), "reading the notes of links"));
+  SLIP_CO_RETURN_IF_ERROR(Annotate(traces.status(), "reading the state that links saved in the target"));
 
   NotesOfLinks notes{*std::move(traces), {}};
   if (notes.copies.empty()) co_return notes;

@@ -206,7 +206,8 @@ class LogDirSide final : public StoredSide {
       if (segment.base > end && !is_compacted.value_or(false)) {
         const std::string hole = absl::StrCat("no segment has offsets ", end.value, " to ", segment.base.value - 1);
         if (is_compacted.has_value()) return absl::DataLossError(hole);
-        return absl::FailedPreconditionError(absl::StrCat(hole, ", and no side says if the topic is compacted"));
+        return absl::FailedPreconditionError(
+            absl::StrCat(hole, ", and neither side reports whether the topic is compacted"));
       }
       end = std::max(end, segment.end);
       bytes += static_cast<int64_t>(segment.bytes);

@@ -146,7 +146,7 @@ TEST_F(VerifyTest, AFlippedByteIsACorruptBatchOfThatSide) {
   PutBytes(LogFile("b", kOrders, 0), batches.size() / 4 + 70, {std::byte{0xff}});
   EXPECT_EQ(Verify(), ExitCode::kDivergence);
   EXPECT_THAT(error_, AllOf(HasSubstr("orders-0 at offset 3: corrupt batch: A is sound, B has crc 0x"),
-                            HasSubstr(" for bytes that make 0x")));
+                            HasSubstr(", but its bytes give 0x")));
   EXPECT_THAT(printed_, HasSubstr("compared 0 partitions, 1 batches, 3 records, "));
   EXPECT_THAT(printed_, HasSubstr(": different\n"));
 }
@@ -410,7 +410,7 @@ TEST_F(VerifyTest, ADirectoryWithoutAPartitionIsNoLogDir) {
   std::filesystem::create_directories(raft + "/__cluster_metadata-0");
   for (const std::string& side : {partition, empty, raft}) {
     EXPECT_EQ(Verify(Dir("a"), side), ExitCode::kCannotStart) << side;
-    EXPECT_THAT(error_, AllOf(HasSubstr(side), HasSubstr("no log dir")));
+    EXPECT_THAT(error_, AllOf(HasSubstr(side), HasSubstr("not a log dir")));
     EXPECT_EQ(Verify(side, Dir("a")), ExitCode::kCannotStart) << side;
     EXPECT_THAT(error_, HasSubstr(side));
   }

@@ -86,7 +86,7 @@ TEST(AppendChoice, TakesWhatTheTopicHasDeleted) {
 
 TEST(AppendChoice, AsksAboutEarlierDeletionsUnlessRetentionExplainsThem) {
   AppendScene scene({0, 5, 5, 25});
-  EXPECT_THAT(scene.Choose(), HasSubstr("20 records of its last deletion, and 5 of earlier ones"));
+  EXPECT_THAT(scene.Choose(), HasSubstr("20 records from its last deletion, and 5 from earlier deletions"));
   scene.topic.settings["retention.ms"].value = "86400000";
   EXPECT_EQ(scene.Choose(), "[5,25)");
 }
