@@ -46,7 +46,7 @@ class DoctorTest(KafkaTestCase):
         self.assertRegex(found, "(?m)^failed   read: this client may not read named: allow it with kafka-acls .*"
                                 "'User:alice' --operation Read --topic 'named'$")
         found = self.examine(EXIT_DONE, "hid.*")
-        self.assertRegex(found, "(?m)^warning  topics: no topic .* 'hid.*'.* topics that this client may not describe do not show")
+        self.assertRegex(found, "(?m)^warning  topics: no topic .* 'hid.*'.* topics that this client may not describe are invisible")
         found = self.examine(EXIT_RUNTIME, "free", "hidden")
         self.assertRegex(found, "(?m)^failed   describe: this client may not describe hidden: allow it with kafka-acls")
         self.assertRegex(found, "(?m)^ok       read: allowed")

@@ -77,7 +77,7 @@ class AppendTest(BackupTestCase):
         yield
         self.assertTrue(run.running, str(run))
         run.kill()
-        self.assertIn("4 records with those of earlier runs", self.check(EXIT_DONE, *command).stdout)
+        self.assertIn("4 records including earlier runs", self.check(EXIT_DONE, *command).stdout)
 
     def assert_has_each_once(self, topic, old, loaded_partitions, command):
         self.check(EXIT_DONE, *command)
@@ -139,6 +139,6 @@ class AppendTest(BackupTestCase):
         run = self.start(*command, "--throttle", "1")
         self.wait_while_running(run, lambda: any(len(record[1]) != NEW_BYTES for record in self.read("ledger")[0]), "a batch")
         run.kill()
-        self.assertIn("9 records with those of earlier runs", self.check(EXIT_DONE, *command).stdout)
+        self.assertIn("9 records including earlier runs", self.check(EXIT_DONE, *command).stdout)
         old = [(None, f"ledger record {number} the quick"[:20], []) for number in (*range(5), *range(8, 12))]
         self.assert_has_each_once("ledger", [old], 1, command)

@@ -99,7 +99,7 @@ def remote_store_fails_and_is_slow_then(scene):
 
 
 @row(22, only("it begins at no time, or has no time limit",
-              consume=Cell("fails", says="--timeout-ms has passed", has="", exit=1, ends=True, flags=("--offset", "1h ago", "--timeout-ms", "3000"))))
+              consume=Cell("fails", says="--timeout-ms expired", has="", exit=1, ends=True, flags=("--offset", "1h ago", "--timeout-ms", "3000"))))
 def remote_store_fails_in_the_search_for_a_time(scene):
     scene.serve()
     scene.apply(refuse(UNKNOWN_SERVER_ERROR, LIST_OFFSETS))

@@ -243,7 +243,7 @@ class EncryptionTest(RestoreTestCase):
         self.add_day("tuesday")
         self.add_day("wednesday")
         whole, state, prune = self.stored(), self.objects("state")[-1], ("backup", "prune", self.location, *self.key, "--grace", 0, "--keep")
-        for folder, words in (("horizon", "took back"), ("pruned", "ignored 1 object in pruned/")):
+        for folder, words in (("horizon", "canceled the deletions"), ("pruned", "ignored 1 object in pruned/")):
             (mark := self.location / folder / state.name).parent.mkdir(exist_ok=True)
             for content in (b"", b'{"format": 1, "time": 1}', whole[state]):
                 mark.write_bytes(content)

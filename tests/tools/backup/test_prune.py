@@ -105,9 +105,10 @@ class PruneTest(LeaderBackupTestCase):
         def night():
             return self.check(EXIT_DONE, *self.backup_args("--until", "caught-up", "--quiet", "--keep", "1h")).stderr
 
-        self.assertRegex(night(), r"prune marked 5 objects, .*, and 5 of 7 restore points: .*\n.*--keep 1h deletes more than half.*waits a week")
+        self.assertRegex(night(), r"prune marked 5 objects, .*, and 5 of 7 restore points: .*\n"
+                                  r".*--keep 1h deletes more than half.*postponed by a week")
         self.pass_days(6.9)
-        self.assertIn("waits a week", night())
+        self.assertIn("postponed by a week", night())
         self.assertEqual(len(self.listed()), 8)
         self.pass_days(0.1)
         self.assertIn("prune deleted 5 objects", night())

@@ -57,7 +57,7 @@ TEST(FirstCopyTest, TheLowestRateDecidesTheTime) {
       {std::nullopt, std::nullopt, 1'000'000, 1'000, "throttle"},
       {ExpectedRate{5e6, 4}, ExpectedRate{20e6, 4}, kUnlimitedRate, 50, "round trip to the source"},
       {ExpectedRate{5e6, 4}, ExpectedRate{1e6, 16}, kUnlimitedRate, 200,
-       "t-3, whose 200 MB take one connection to the target"},
+       "t-3, whose 200 MB must go through a single connection to the target"},
   };
   for (const Row& row : rows) {
     const Finding time = DescribeCopyTime(copy, row.source, row.target, row.throttle);

@@ -381,6 +381,6 @@ a->b.enabled = true
 a->c.enabled = true
 """)
         run = self.start("mirror", "--config", config)
-        run.wait_for_output("a->c has failed: .*same cluster.*; the other flows go on")
+        run.wait_for_output("a->c has failed: .*same cluster.*; the other flows continue")
         run.wait_for_output("40/40 partitions caught up")
         run.terminate()

@@ -50,7 +50,7 @@ MISTAKES = (
     ('{"orders":{"0":1}}\n{"orders":{"0":2}}', (), "is not one JSON object"),
     ('{"orders":{"0":' + "[" * 200_000 + "]" * 200_000 + "}}", (), "more than 32 levels"),
     ("{}".ljust(BYTES_MAX + 1), (), "more than 16 MiB"),
-    ('{"orders":{"0":1}}', TOPIC, "only that takes --topic"),
+    ('{"orders":{"0":1}}', TOPIC, "--topic is only for that format"),
     ('v1\n{"nextBatchWatermarkMs":0}', (), "folder offsets"),
     ('\0v1\n{"orders":{"0":1}}', (), "at which a Spark query began"),
     ('v1\n{"orders":{"0":1}}\n{"orders":{"0":2}}', (), "folder offsets"),

@@ -20,7 +20,7 @@ class RestoreToClusterTest(RestoreTestCase):
         self.assertIn("identical", self.check(EXIT_DONE, "verify", self.location, f"kafka://{self.address}/.*", "--records").stdout)
         self.commit("billing", "orders", 60)
         self.produce("orders", "new")
-        self.assertIn("70 records with those of earlier runs", self.into_cluster().stdout)
+        self.assertIn("70 records including earlier runs", self.into_cluster().stdout)
         self.assertEqual((self.committed("billing", "orders"), self.consume("orders")[-2:]), (60, ["a-99", "new"]))
 
     def test_a_topic_with_records_needs_another_name(self):

@@ -145,9 +145,9 @@ absl::StatusOr<std::chrono::milliseconds> ParseGrace(const std::string& text) {
 void PrintPruned(const PruneResult& pruned, const PruneFlags& flags) {
   if (flags.backup.format == "json") return PrintJsonLine(PruneToJson(pruned, "end", flags.dry_run));
   if (pruned.deleted.restore_points + pruned.marked.restore_points == 0)
-    PrintTo(stdout, "all restore points stay\n");
+    PrintTo(stdout, "all restore points are kept\n");
   else
-    PrintTo(stdout, "the restore points from {} on stay\n", FormatPointInTime(pruned.oldest));
+    PrintTo(stdout, "restore points from {} on are kept\n", FormatPointInTime(pruned.oldest));
   for (const std::string& line : DescribePrune(pruned, flags.dry_run)) PrintTo(stdout, "{}\n", line);
 }
 

@@ -259,7 +259,10 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   settings.has_keep = !table.PlaceOf("keep.ms").empty();
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));
   if (flags.use == BackupUse::kWrite && settings.backup.recopies_compacted && settings.backup.keep.count() < 0)
-    return table.Blame("recopy.compacted", absl::InvalidArgumentError("needs --keep, or the old copies would stay"));
+    return table.Blame(
+        "recopy.compacted",
+        absl::InvalidArgumentError(
+            "needs --keep; otherwise the backup never deletes the older copies of compacted partitions"));
   NoteBucketSettings(table, settings);
   settings.notice = table.Warnings();
   return ParseWritten(table, written, settings.backup);

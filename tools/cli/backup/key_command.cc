@@ -36,7 +36,7 @@ void PrintListedKey(const ListedKey& key, bool is_json) {
                    {"damaged", is_damaged},
                    {"removed", key.is_removed}});
   else if (key.is_removed)
-    PrintTo(stdout, "{}: removed, but its object is still there; remove it again\n", key.id);
+    PrintTo(stdout, "{}: removed, but its object is still in the store; remove the key again\n", key.id);
   else
     PrintTo(stdout, "{}: {}{}\n", key.id, is_damaged ? "damaged" : "added " + FormatPointInTime(key.time),
             key.is_own ? "; the key of --key-file" : "");
@@ -60,7 +60,8 @@ absl::Status DoKeyAction(const BackupKeyFlags& flags, const Secret& new_key, Key
   if (is_json)
     PrintJsonLine({{"type", adds ? "key_added" : "key_removed"}, {"id", id}});
   else if (adds)
-    PrintTo(stdout, "{}: added\nSave {}/keys/ again: an earlier copy does not open with the new key.\n", id, location);
+    PrintTo(stdout, "{}: added\nSave {}/keys/ again: the new key does not work with an earlier copy of that folder.\n",
+            id, location);
   else
     PrintTo(stdout,
             "{}: removed; if it has leaked, begin a new backup\n"

@@ -31,7 +31,7 @@ absl::StatusOr<Secret> ReadKeyFile(const char* flag, const std::string& path) {
   Wipe(*text);
   if (key.Reveal().size() >= kBackupKeyBytesMin) return key;
   return UsageError(absl::StrCat("the key in ", path, " has fewer than ", kBackupKeyBytesMin,
-                                 " bytes; `openssl rand -base64 32` makes a good one"));
+                                 " bytes; `openssl rand -base64 32` generates a suitable key"));
 }
 
 absl::StatusOr<Secret> ReadKeyFileOnce(const std::string& path) {

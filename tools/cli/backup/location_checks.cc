@@ -25,8 +25,9 @@ absl::StatusOr<std::string> CheckBackupDirectory(const BackupSettings& settings,
   const std::string& location = settings.location;
   const bool begins = use == BackupUse::kWrite && !io.Exists(std::filesystem::path(location) / kBackupFile);
   if (const std::string mistake = begins ? MistakeInNewDirectory(io, location) : ""; !mistake.empty())
-    return absl::InvalidArgumentError(absl::StrCat("'", location, "' does not exist, and ", mistake,
-                                                   "; write s3://BUCKET/PREFIX, or create it first if that is meant"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", location, "' does not exist, and ", mistake,
+                     "; write s3://BUCKET/PREFIX, or create it first if you mean a local directory"));
   const std::string first_part = location.substr(0, location.find('/'));
   const bool looks_like_bucket = !first_part.empty() && first_part != "." && first_part != "..";
   const std::string is_local = absl::StrCat("'", location, "' is a directory on this machine");

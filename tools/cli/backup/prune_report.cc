@@ -34,9 +34,9 @@ std::vector<std::string> DescribePrune(const PruneResult& pruned, bool dry_run) 
     lines.push_back(absl::StrCat("ignored ", Counted(pruned.unsealed_marks, "object", "objects"),
                                  " in pruned/ that the key cannot read; check the store, and who may write to it"));
   if (pruned.withdrawn > 0)
-    lines.push_back(absl::StrCat(dry_run ? "would take" : "took", " back what ", pruned.withdrawn,
+    lines.push_back(absl::StrCat(dry_run ? "would cancel" : "canceled", " the deletions that ", pruned.withdrawn,
                                  pruned.withdrawn == 1 ? " earlier prune" : " earlier prunes",
-                                 " had marked, because --keep or the clock has changed"));
+                                 " had scheduled, because --keep or the clock has changed"));
   if (pruned.deleted.restore_points > 0 || pruned.deleted.objects > 0)
     lines.push_back(absl::StrCat(dry_run ? "would delete " : "deleted ",
                                  DescribePrunedPart(pruned.deleted, pruned.restore_points)));
@@ -68,10 +68,11 @@ nlohmann::json PruneToJson(const PruneResult& pruned, const char* type, bool dry
 
 void WarnOfHeldRestorePoints(const PruneResult& pruned) {
   if (!pruned.is_held) return;
-  PrintTrouble(absl::StrCat("--keep ", FormatRetention(pruned.keep), " deletes more than half of the restore points, ",
-                            pruned.marked.restore_points, " of ", pruned.restore_points - pruned.deleted.restore_points,
-                            ", so that waits a week, until ", FormatPointInTime(pruned.deletion_at),
-                            ". Check --keep and the clock; if both are right, `backup prune --grace` waits less"));
+  PrintTrouble(
+      absl::StrCat("--keep ", FormatRetention(pruned.keep), " deletes more than half of the restore points, ",
+                   pruned.marked.restore_points, " of ", pruned.restore_points - pruned.deleted.restore_points,
+                   ", so the deletion is postponed by a week, until ", FormatPointInTime(pruned.deletion_at),
+                   ". Check --keep and the clock; if both are right, `backup prune --grace` shortens the delay"));
 }
 
 }  // namespace slipstream

@@ -30,7 +30,7 @@ std::string DescribeAppendedRecords(const AppendChoice& choice) {
 }
 
 std::string DescribeRestoreOutcome(RestoreOutcome outcome, bool appends) {
-  if (outcome == RestoreOutcome::kUnproven) return "written, but not proven";
+  if (outcome == RestoreOutcome::kUnproven) return "written, but not verified";
   return absl::StrCat(appends ? "appended" : "restored", outcome == RestoreOutcome::kPartial ? " in part" : "");
 }
 
@@ -64,7 +64,7 @@ void RestorePrinter::OnPlan(const PlannedRestore& restore, bool resumes) {
          {std::pair("--from-time", flags_.from_time), std::pair("--to-time", flags_.to_time)})
       if (const std::optional<Timestamp> time = ParsePointInTime(text).value_or(std::nullopt); time && !resumes)
         PrintTo(stdout, "{} means {}\n", flag, FormatPointInTime(*time));
-    if (resumes) PrintTo(stdout, "resuming an earlier run, with its restore point\n");
+    if (resumes) PrintTo(stdout, "resuming an earlier run, with the same restore point\n");
     PrintTo(stdout, "restore point {}: {}, {}; {} to download in {}, {} {}\n", FormatPointInTime(plan.summary.time),
             Counted(plan.source.topics.size(), "topic", "topics"),
             Counted(restore.partitions(), "partition", "partitions"),
@@ -89,10 +89,11 @@ void RestorePrinter::OnAppendChoice(const std::string& topic, const AppendChoice
                    {"same_topic", choice.is_same_topic},
                    {"finished", !HasWorkLeft(choice)}});
   else if (!HasWorkLeft(choice))
-    PrintTo(stdout, "{}: an earlier run has appended {}; for others, give another --at or range\n", topic, counted);
+    PrintTo(stdout, "{}: an earlier run has appended {}; to append other records, give another --at or range\n", topic,
+            counted);
   else
-    PrintTo(stdout, "{}: {} {}. They come after newer records, and its consumers will read them\n", topic, counted,
-            DescribeAppendedRecords(choice));
+    PrintTo(stdout, "{}: {} {}. They come after newer records, and the topic's consumers will read them\n", topic,
+            counted, DescribeAppendedRecords(choice));
   std::fflush(stdout);
 }
 
@@ -132,7 +133,7 @@ void RestorePrinter::OnClusterEnd(const PlannedRestore& planned, const ClusterRe
                           {"cpu_seconds", totals.cpu_seconds}});
   PrintTo(stdout, "{}\n", DescribeTotals(DescribeRestoreOutcome(outcome, flags_.appends), totals));
   if (result.records_in_all > result.records)
-    PrintTo(stdout, "{} with those of earlier runs\n", Counted(result.records_in_all, "record", "records"));
+    PrintTo(stdout, "{} including earlier runs\n", Counted(result.records_in_all, "record", "records"));
   if (flags_.appends) return;
   PrintTo(stdout, "{}\n", Counted(result.groups, "group", "groups"));
   if (is_whole && result.records > 0 && result.retention == RestoredRetention::kEndless)
@@ -160,7 +161,8 @@ void RestorePrinter::OnRetention(const std::string& name, const RetainedTopic& t
       before.push_back(absl::StrCat(setting, "=", value));
   PrintTo(stdout, "{}: {}; the target may delete {}{}{}\n", name,
           absl::StrJoin(topic.retention, ", ", absl::PairFormatter("=")),
-          Counted(static_cast<uint64_t>(expired), "record", "records"), limits_bytes ? ", and more for their size" : "",
+          Counted(static_cast<uint64_t>(expired), "record", "records"),
+          limits_bytes ? ", and more because of retention.bytes" : "",
           before.empty() ? "" : absl::StrCat("; before: ", absl::StrJoin(before, ", ")));
   std::fflush(stdout);
 }

@@ -89,8 +89,9 @@ void TopicLives::Print(bool is_json) const {
     else if (topic.last_restore_point == nullptr)
       PrintTo(stdout, "{}: {}\n", Printable(topic.name), size);
     else
-      PrintTo(stdout, "{}: deleted{}; the old topic is last in --at '{}': {}\n", Printable(topic.name),
-              is_name_used ? " and created again" : "", FormatPointInTime(topic.last_restore_point->time), size);
+      PrintTo(stdout, "{}: deleted{}; the last restore point with the old topic is --at '{}': {}\n",
+              Printable(topic.name), is_name_used ? " and created again" : "",
+              FormatPointInTime(topic.last_restore_point->time), size);
   }
   if (unlisted_ > 0) PrintTo(stdout, "--all lists {}\n", Counted(unlisted_, "more topic", "more topics"));
   if (has_more_deleted_) PrintTo(stdout, "--all lists more deleted topics\n");

@@ -105,7 +105,7 @@ absl::Status BrokerRun::OpenBroker() {
 absl::StatusOr<ScramCredential> BrokerRun::FindCredential(SaslMechanism mechanism, const std::string& user) const {
   if (std::optional<ScramCredential> found = member_->image().FindCredential(mechanism, user)) return *std::move(found);
   if (member_->SeesOwnRegistration()) return absl::NotFoundError("");
-  return absl::UnavailableError("the cluster's users are not read yet: the client has to try again");
+  return absl::UnavailableError("this broker has not loaded the cluster's SCRAM users yet: the client must retry");
 }
 
 asio::awaitable<absl::Status> BrokerRun::Main() {

@@ -97,13 +97,14 @@ absl::StatusOr<LeadListener> ReadListener(const std::string& address, const std:
                                                    "--advertise takes a name"));
   if (advertised.empty()) {
     if (!IsWildcard(listener.listen)) return listener;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--listen: '", address, "' is every address: --advertise HOST:PORT must say where clients connect"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("--listen: '", address,
+                     "' is a wildcard address: add --advertise HOST:PORT with the address that clients connect to"));
   }
   SLIP_ASSIGN_OR_RETURN(Endpoint advertise, BlameFlag("--advertise", ParseEndpoint(advertised)));
   if (IsWildcard(advertise))
     return absl::InvalidArgumentError(
-        absl::StrCat("--advertise: '", advertised, "' is every address, clients cannot connect to it"));
+        absl::StrCat("--advertise: '", advertised, "' is a wildcard address, so clients cannot connect to it"));
   listener.advertise = std::move(advertise);
   return listener;
 }
@@ -139,14 +140,14 @@ absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
   if (cluster.is_controller && cluster.join)
     return refuse("--controller and --join exclude each other: a cluster has one controller, and the others join it");
   if (cluster.join.has_value() != (cluster.broker_id != -1))
-    return refuse("--join and --broker-id go together: --join HOST:PORT --broker-id 2");
+    return refuse("--join and --broker-id must be used together: --join HOST:PORT --broker-id 2");
   if (cluster.broker_id == 1) return refuse("--broker-id: 1 is the id of the process with --controller");
   if (cluster.is_controller) cluster.broker_id = 1;
   if (!cluster.has_several()) return absl::OkStatus();
-  if (options.listeners.size() > 1) return refuse("--listen: a process of a cluster has one listener");
+  if (options.listeners.size() > 1) return refuse("--listen: a process of a cluster can have only one listener");
   if (!flags.generate.empty() || !flags.cut.empty())
     return refuse("--generate and --cut are for a single process, not for a cluster");
-  if (options.auto_create && cluster.join) return refuse("--auto-create belongs to the process with --controller");
+  if (options.auto_create && cluster.join) return refuse("--auto-create is only for the process with --controller");
   return absl::OkStatus();
 }
 
@@ -171,8 +172,8 @@ absl::Status ApplyProperties(const LeadFlags& flags, PropertyTable& table) {
 absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
   const std::vector<std::string> log_dirs = SplitPaths(SystemFileIo(), options.log_dir.native());
   if (log_dirs.size() != 1)
-    return absl::InvalidArgumentError(
-        absl::StrCat("--log-dir: '", options.log_dir.native(), "' is not one directory, which is what lead serves"));
+    return absl::InvalidArgumentError(absl::StrCat("--log-dir: '", options.log_dir.native(),
+                                                   "' is not one directory; lead serves exactly one log dir"));
   SLIP_RETURN_IF_ERROR(Annotate(CheckLogDirs(SystemFileIo(), log_dirs), "--log-dir"));
   options.log_dir = log_dirs.front();
   SLIP_RETURN_IF_ERROR(ReadAddresses(flags, options));
@@ -203,8 +204,8 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
     PrintTrouble(warning);
   if (options.cluster.has_several() && (options.security.tls || flags.listen.starts_with("SASL")))
     return absl::InvalidArgumentError(
-        "--listen: the processes of a cluster reach each other without TLS and SASL only; for a cluster with them, use "
-        "join in a cluster of Kafka's brokers");
+        "--listen: a cluster of lead processes supports neither TLS nor SASL; if you need them, use join in a cluster "
+        "of Kafka's brokers");
   SLIP_RETURN_IF_ERROR(options.generate_options.Validate());
   return Validate(table, options);
 }

@@ -103,7 +103,7 @@ class ConsumeRun {
                            now - last_written_ >= std::chrono::milliseconds(flags_.timeout_ms) &&
                            (now >= started_by || !reader_->AwaitsFirstResponse());
       if (is_late && !ends_ && !reader_is_gone)
-        failure_ = Annotate(reader_->HoldUp(), "--timeout-ms has passed before the end");
+        failure_ = Annotate(reader_->HoldUp(), "--timeout-ms expired before all records were read");
       ends_ = ends_ || reader_is_gone || is_late;
     }
     reader_->Close();
@@ -131,7 +131,7 @@ absl::Status RunConsume(const ConsumeFlags& flags) {
   }
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
   if (settings.reader.until_caught_up && settings.reader.start == kLatestTimestamp && flags.offset.empty())
-    PrintTrouble("reading begins at the topic's end, where --until stops; add --from-beginning or --offset");
+    PrintTrouble("reading begins at the topic's end, so --until stops immediately; add --from-beginning or --offset");
   std::signal(SIGPIPE, SIG_IGN);  // a write says when nobody reads our output any more
   if (!flags.reads_backup()) return ConsumeRun(flags, std::move(settings), nullptr).Run();
   BackupFlags store = flags.backup;

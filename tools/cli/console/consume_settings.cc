@@ -111,7 +111,7 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
   if (may_be_time && absl::StrContains(flags.offset, ':'))
     return Annotate(ParsePointInTime(flags.offset).status(), "--offset");
   if (!flags.partition)
-    return absl::InvalidArgumentError("--offset counts within one partition: name it with --partition");
+    return absl::InvalidArgumentError("--offset applies to one partition: name the partition with --partition");
   int64_t offset = 0;
   if (flags.offset == kEarliest) {
     config.start = kEarliestTimestamp;
@@ -120,8 +120,8 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
   } else if (absl::SimpleAtoi(flags.offset, &offset) && offset >= 0) {
     config.offset = Offset{offset};
   } else {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--offset '", flags.offset, "' is neither a number from 0 on nor earliest or latest, nor a time"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--offset '", flags.offset, "' is invalid: expected an offset (0 or more), earliest, latest or a time"));
   }
   return absl::OkStatus();
 }
@@ -139,7 +139,8 @@ absl::Status ReadBackupConsumer(ConsumeFlags flags, ConsumeSettings& settings) {
 
 absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) {
   if (!flags.at.empty())
-    return absl::InvalidArgumentError("--at chooses the restore point of a backup; --offset takes a time too");
+    return absl::InvalidArgumentError(
+        "--at chooses the restore point of a backup; to read a cluster from a time, pass the time to --offset");
   std::string servers;
   WrittenSecurity secured;
   ConsumeReaderConfig& config = settings.reader;

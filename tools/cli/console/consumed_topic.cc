@@ -66,7 +66,8 @@ absl::Status ConsumedTopic::HoldUp() const {
     if (partition.is_caught_up || (partition.end && cursor.offset() >= *partition.end)) continue;
     if (!partition.failure.ok()) return partition.failure;
     if (partition.seek_to >= Timestamp{0})  // this search may wait for tiered storage
-      return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not found the time"));
+      return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(),
+                                                 ": the leader has not returned the offset for the requested time"));
     if (partition.end)
       return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not sent offsets ",
                                                  cursor.offset().value, " to ", partition.end->value - 1));
@@ -180,7 +181,7 @@ void ConsumedTopic::Seek(Partition& partition, Offset offset) {
   Cursor& cursor = partition.cursor;
   if (cursor.offset() >= Offset{0})
     sink_.trouble(absl::StrCat(cursor.partition().ToString(), " has no offset ", cursor.offset().value,
-                               "; going on at ", offset.value));
+                               "; resuming at offset ", offset.value));
   cursor.Seek(topic_id_, offset, LeaderEpoch{-1});
   partition.seek_to = std::nullopt;
   partition.goal = std::nullopt;

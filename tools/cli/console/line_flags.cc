@@ -31,8 +31,8 @@ absl::Status ApplyLineFlags(const std::vector<std::string>& texts, PropertyTable
       return absl::InvalidArgumentError(absl::StrCat("--property '", text, "' is not KEY=VALUE"));
     settings.push_back({text.substr(0, equals), text.substr(equals + 1), "--property"});
     if (const std::string& key = settings.back().key; !table.Has(key) && is_of_client(key))
-      return absl::InvalidArgumentError(
-          absl::StrCat("--property ", key, ": this flag says how lines look; use ", client_flag, " for the client"));
+      return absl::InvalidArgumentError(absl::StrCat("--property ", key, ": this flag only sets the line format; use ",
+                                                     client_flag, " for the client"));
   }
   return table.Apply(settings);
 }

@@ -159,7 +159,8 @@ absl::StatusOr<int64_t> CheckProducedLines(const ProduceFlags& flags, const Prod
   if (const absl::StatusOr<std::string> id = FindClusterId(io, cluster, config.on_trouble); !id.ok())
     return CannotStart(id.status());
   if (!cluster.metadata().topics.contains(flags.topic))
-    PrintTrouble(absl::StrCat("the cluster shows no topic ", flags.topic, "; create it, unless the brokers do so"));
+    PrintTrouble(absl::StrCat("the cluster shows no topic ", flags.topic,
+                              "; create it, unless the brokers create topics automatically"));
   LineReader lines(
       STDIN_FILENO, [] { return false; }, static_cast<size_t>(config.max_request_size) + kSeparatorBytesMax);
   for (int64_t read = 0;; ++read) {

@@ -158,7 +158,8 @@ class LogDirRun {
     if (!ended.ok()) return Annotate(ended, absl::StrCat(written, "; the same command writes the rest"));
     if (open_transactions_.empty()) return ended;
     return absl::UnavailableError(absl::StrCat(
-        written, ": the log dir lacks the end of a transaction, and nothing is written from there on: ",
+        written,
+        ": the log dir lacks the end of a transaction, so the records from that transaction on are not written: ",
         absl::StrJoin(open_transactions_, "; "), "; if records are still copied to the log dir, run this again later; ",
         "if not, add --skip-open-transactions, which leaves the transaction out and writes the rest"));
   }
@@ -270,7 +271,7 @@ void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const
 
 absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   if (config.transactional_id || !flags.reader_properties.empty())
-    return UsageError("--property and transactional.id are for lines, and not for --from-log-dir");
+    return UsageError("--property and transactional.id are for lines from stdin, and not for --from-log-dir");
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, BlameFlag("--exclude", TopicPatterns::Parse(flags.exclude)));
   config.max_request_size = std::max(config.max_request_size, kRequestBytesMin);
   config.buffer_memory = std::max(config.buffer_memory, kBufferBytesMin);
@@ -307,7 +308,8 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   if (flags.format == "json")
     PrintJsonLine({{"type", "end"}, {"records", records}, {"dry_run", false}});
   else if (records == 0)
-    PrintTo(stdout, "nothing to write: this cluster got all records of {} before; to write them again, remove {}\n",
+    PrintTo(stdout,
+            "nothing to write: this cluster has already received all records of {}; to write them again, remove {}\n",
             flags.from_log_dir, path.string());
   else
     PrintTo(stdout, "{} {} written\n", records, records == 1 ? "record" : "records");

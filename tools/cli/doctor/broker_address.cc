@@ -80,7 +80,7 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
     co_return;
   }
   findings.push_back(
-      {.check = "versions", .text = absl::StrCat(name, " knows all requests that are needed to read records")});
+      {.check = "versions", .text = absl::StrCat(name, " supports all requests that are needed to read records")});
 
   if (security.uses_sasl()) {
     const std::shared_ptr<Connection> authenticated = Connection::Create(io.get_executor(), endpoint, config);

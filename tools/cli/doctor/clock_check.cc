@@ -41,18 +41,18 @@ Finding CheckClock(std::span<const ClockSample> samples) {
   };
   const auto best = std::ranges::min_element(samples, {}, rank);
   if (best == samples.end()) {
-    fine.text = "nothing to compare it with: there are no records";
+    fine.text = "not checked: there are no records whose timestamps could be compared with this machine's clock";
     return fine;
   }
   if (best->just_written) {
     if (std::abs(AgeMs(*best)) > kToleranceMs) return WrongClock(*best);
-    fine.text = absl::StrCat("less than ", kToleranceMs / 1000, "s from that of the cluster");
+    fine.text = absl::StrCat("less than ", kToleranceMs / 1000, "s from the cluster's clock");
     return fine;
   }
   const ClockSample& newest = *std::ranges::min_element(samples, {}, AgeMs);
   if (AgeMs(newest) < -kToleranceMs) return WrongClock(newest);
-  fine.text = absl::StrCat("not behind that of the cluster, whose newest record is ", Span(AgeMs(newest)),
-                           " old; nothing was written just now that could show if it is ahead");
+  fine.text = absl::StrCat("not behind the cluster's clock; the newest record is ", Span(AgeMs(newest)),
+                           " old. No record was written just now, so this machine's clock could still be ahead");
   return fine;
 }
 

@@ -68,7 +68,7 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
   const char* const lead_in = names.offered.empty() ? ". The cluster may be empty. If it has ACLs, " : "; ";
   const std::string hint = is_empty_without_acls
                                ? std::string(". The cluster seems to be empty")
-                               : absl::StrCat(lead_in, "topics that this client may not describe do not show: ",
+                               : absl::StrCat(lead_in, "topics that this client may not describe are invisible: ",
                                               HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}));
   for (size_t i = 0; i < std::min(resolved.unmatched.size(), explained.size()); ++i)  // they have the same order
     if (std::ranges::count(hidden, resolved.unmatched[i].name.value_or("")) == 0)
@@ -128,7 +128,7 @@ std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice
   std::erase_if(chosen, [&choice](const std::string& topic) { return choice.returning.contains(topic); });
   if (!returning.empty())
     checkup.Report({.check = "topics",
-                    .text = absl::StrCat(ListTopics(returning), ": came from the target, and not copied back"),
+                    .text = absl::StrCat(ListTopics(returning), ": came from the target, and would not be copied back"),
                     .topics = returning});
 
   if (!searched.ok())

@@ -176,10 +176,10 @@ void ClusterCheckup::ReportOldFormats() const {
                               "convert them; follow, link and backup cannot copy them"),
          .topics = old});
   if (!unread.empty())
-    report_({.check = "formats",
-             .text = absl::StrCat("the records of ", ListTopics(unread),
-                                  " were not looked at: check fewer topics at a time"),
-             .topics = unread});
+    report_(
+        {.check = "formats",
+         .text = absl::StrCat("the records of ", ListTopics(unread), " were not checked: check fewer topics at a time"),
+         .topics = unread});
 }
 
 void ClusterCheckup::ReportBrokers(const std::map<BrokerId, LeaderCheckup>& leaders) {
@@ -194,7 +194,7 @@ void ClusterCheckup::ReportBrokers(const std::map<BrokerId, LeaderCheckup>& lead
                               leader.connected.message(), ": check its advertised.listeners and the network"),
          .cause = absl::IsUnauthenticated(leader.connected) ? FailureCause::kAuthentication : FailureCause::kRuntime});
   }
-  if (all) Pass("brokers", "all respond at the addresses that they give to clients");
+  if (all) Pass("brokers", "all respond at their advertised addresses");
 }
 
 void ClusterCheckup::ReportRights(const std::map<BrokerId, LeaderCheckup>& leaders) {

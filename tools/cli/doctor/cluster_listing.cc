@@ -81,7 +81,7 @@ asio::awaitable<absl::Status> AskContents(ClusterCheckup& checkup, const ClientC
     SLIP_CO_ASSIGN_OR_RETURN(auto sizes, co_await admin.ReadLogSizes(leader, by_leader[leader]));
     if (sizes.empty())
       contents.sizes_failure.Update(absl::PermissionDeniedError(
-          "a broker does not show them; DescribeLogDirs needs the permission DESCRIBE on the cluster"));
+          "a broker does not report partition sizes; DescribeLogDirs needs the permission DESCRIBE on the cluster"));
     contents.bytes.merge(sizes);
     co_return absl::OkStatus();
   };
@@ -184,7 +184,7 @@ absl::Status ListCluster(const FollowConfig& config, const TopicChoice& choice, 
   const ReportFinding report = ReportTroubles(failure);
   ClusterCheckup checkup(config, report, ClusterUse::kAny);
   if (!checkup.Find()) {
-    failure.Update(CannotStart(absl::UnavailableError("the cluster names no broker")));
+    failure.Update(CannotStart(absl::UnavailableError("the cluster's metadata lists no broker")));
     return failure;
   }
   const std::vector<std::string> topics = ChooseTopics(checkup, choice);

@@ -55,10 +55,10 @@ Finding DescribeCopyTime(const FirstCopy& copy, const std::optional<ExpectedRate
   for (const auto& [rate, cluster] : {std::pair(from_source, "source"), std::pair(to_target, "target")}) {
     if (!rate) continue;
     consider(bytes / rate->total(), absl::StrCat("The limit is the round trip to the ", cluster, ": see its rate"));
-    consider(
-        static_cast<double>(copy.largest_bytes) / rate->per_connection,
-        absl::StrCat("The limit is ", copy.largest.ToString(), ", whose ",
-                     HumanBytes(static_cast<double>(copy.largest_bytes)), " take one connection to the ", cluster));
+    consider(static_cast<double>(copy.largest_bytes) / rate->per_connection,
+             absl::StrCat("The limit is ", copy.largest.ToString(), ", whose ",
+                          HumanBytes(static_cast<double>(copy.largest_bytes)),
+                          " must go through a single connection to the ", cluster));
   }
   if (copy.unknown_partitions > 0) absl::StrAppend(&limit, ". It may take longer, because ", unread);
   return {

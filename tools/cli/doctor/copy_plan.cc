@@ -56,7 +56,7 @@ absl::Status PrintCopyPlan(absl::FunctionRef<TopicsToCopy(const ReportFinding&)>
   absl::Status failure;
   const TopicsToCopy topics = check(ReportTroubles(failure));
   if (!topics) {
-    failure.Update(CannotStart(absl::UnavailableError("the cluster names no broker")));
+    failure.Update(CannotStart(absl::UnavailableError("the cluster's metadata lists no broker")));
     return failure;
   }
 

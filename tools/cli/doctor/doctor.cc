@@ -107,9 +107,9 @@ class DoctorReport {
 
 absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string& path) {
   if (options.given.empty() && options.properties.empty()) return absl::OkStatus();
-  return UsageError(absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first,
-                                 " is for follow, and ", path,
-                                 " is the file of a mirror, which says itself what to check: remove one of the two"));
+  return UsageError(
+      absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first, " is for follow, and ", path,
+                   " is the file of a mirror, which already defines what to check: remove one of the two"));
 }
 
 absl::Status RefuseFlagsOfMirror(MirrorFlags flags, bool is_listing) {

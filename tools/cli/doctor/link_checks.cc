@@ -185,7 +185,7 @@ class LinkCheckup {
       of_target_(finding);
     }
     if (obstacles.empty() && !topics_.empty())
-      of_target_({.check = "copies", .text = "no topic of the target is in the link's way"});
+      of_target_({.check = "copies", .text = "no topic of the target conflicts with the link's topics"});
   }
 
   // The link talks to the target's brokers as one of them.

@@ -179,7 +179,8 @@ class MirrorCheckup {
       source_.Fail("settings", kUndescribed, ListTopics(missing),
                    ", so the mirror creates no copy. Create it at the target yourself");
     if (!existing.empty())
-      source_.Warn("settings", kUndescribed, ListTopics(existing), ", so the copy may keep less, and cannot be proven");
+      source_.Warn("settings", kUndescribed, ListTopics(existing),
+                   ", so the target's topic may have a shorter retention, and its settings cannot be verified");
   }
 
   void PlanTarget() {
@@ -207,7 +208,8 @@ class MirrorCheckup {
       target_.Report(
           {.check = "quota",
            .health = Health::kWarning,
-           .text = absl::StrCat(kAwaitsMutationQuota, ", so the mirror will wait for those of ", ListTopics(throttled)),
+           .text = absl::StrCat(kAwaitsMutationQuota, ", so the mirror will wait to create the partitions of ",
+                                ListTopics(throttled)),
            .topics = throttled});
     if (!created.empty())
       target_.Report(
@@ -316,8 +318,9 @@ class MirrorCheckup {
     const size_t there = copies.size() - rights.missing.size() - rights.hidden.size();
     if (there > 0 && !rights.refused.contains(AclOperation::kWrite))
       target_.Report({.check = "write",
-                      .text = rights.are_reported ? absl::StrCat("allowed for all copies that are there: ", there)
-                                                  : "this cluster does not tell clients what they may do"});
+                      .text = rights.are_reported
+                                  ? absl::StrCat("allowed for all target topics that already exist: ", there)
+                                  : "this cluster does not report a client's authorized operations"});
     hidden_ = {rights.hidden.begin(), rights.hidden.end()};
     // Kafka gives no producer id to a client that may not write, which is reported already.
     if (!copies.empty() && hidden_.empty() && !rights.refused.contains(AclOperation::kWrite)) CheckProducerId();
@@ -376,7 +379,7 @@ class MirrorCheckup {
       cluster.Pass("groups", "the mirror can use its own groups");
     else
       cluster.Warn("groups", "this client may not ", describe ? "describe" : "read", " ", ListTopics(refused),
-                   ", where mirrors keep what they know about their copies: ",
+                   ", where mirrors store their state as committed offsets: ",
                    HowToAllow(cluster.address(), cluster.security(), {describe ? "Describe" : "Read"},
                               {.names = {kMirrorGroups}, .flag = "--group", .are_prefixes = true}));
   }

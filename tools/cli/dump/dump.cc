@@ -79,7 +79,7 @@ absl::Status DumpAll(FileIo& io, const std::filesystem::path& path, const DumpOp
   SLIP_ASSIGN_OR_RETURN(const bool known, DumpFile(io, path, options, report));
   if (known) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat(path.native(), " is no directory, and no log, index, checkpoint or snapshot file"));
+      absl::StrCat(path.native(), " is not a directory, nor a log, index, checkpoint or snapshot file"));
 }
 
 }  // namespace

@@ -50,21 +50,21 @@ absl::StatusOr<std::vector<Entry>> DumpEntries(FileIo& io, const std::filesystem
   SLIP_ASSIGN_OR_RETURN(const std::string content, ReadWholeFile(io, path));
   if (content.empty()) report.Line(absl::StrCat(path.native(), " is empty."));
   if (const size_t surplus = content.size() % Entry::kBytes; surplus != 0)
-    report.Problem(path, absl::StrCat("size ", content.size(), " is no multiple of ", Entry::kBytes));
+    report.Problem(path, absl::StrCat("size ", content.size(), " is not a multiple of ", Entry::kBytes));
   std::vector<Entry> entries;
   const size_t used_bytes = UsedBytes(AsBytes(content));
   ByteCursor cursor(AsBytes(content));
   while (cursor.remaining() >= Entry::kBytes) {
     if (cursor.position() >= used_bytes) {
-      report.Line(absl::StrCat("Found ", cursor.remaining(), " bytes allocated ahead at the end of ",
-                               path.filename().native()));
+      report.Line(
+          absl::StrCat("Found ", cursor.remaining(), " bytes preallocated at the end of ", path.filename().native()));
       break;
     }
     const Entry entry = Entry::Read(cursor, base);
     report.Line(entry.Describe());
     if (entry.offset < base) report.Problem(path, absl::StrCat("entry (", entry.Describe(), ") below the base offset"));
     if (!entries.empty() && !entry.RisesAbove(entries.back()))
-      report.Problem(path, absl::StrCat("entry (", entry.Describe(), ") does not rise above the one before"));
+      report.Problem(path, absl::StrCat("entry (", entry.Describe(), ") is not greater than the previous entry"));
     entries.push_back(entry);
   }
   return entries;

@@ -103,7 +103,7 @@ absl::StatusOr<std::string> TailFault(File& file, FilePosition from) {
   BatchWalker walker(ByteSpan(header).first(got), from);
   walker.Next();
   if (!walker.status().ok()) return std::string(walker.status().message());
-  return absl::StrCat("the last batch, at byte ", from.value, ", is cut");
+  return absl::StrCat("the last batch, at byte ", from.value, ", is truncated");
 }
 
 // Reports the bytes after the last whole batch: space that was allocated ahead (LOG-72), a torn write, or garbage.
@@ -113,7 +113,7 @@ absl::Status DumpTail(File& file, FilePosition from, uint64_t file_bytes, DumpRe
   const std::string where = absl::StrCat("at the end of ", file.path().filename().native());
   SLIP_ASSIGN_OR_RETURN(const bool all_zero, AllZero(file, from, file_bytes));
   if (all_zero && tail_bytes >= kBatchOverheadBytes) {
-    report.Line(absl::StrCat("Found ", tail_bytes, " bytes allocated ahead ", where));
+    report.Line(absl::StrCat("Found ", tail_bytes, " bytes preallocated ", where));
     return absl::OkStatus();
   }
   SLIP_ASSIGN_OR_RETURN(const std::string fault, TailFault(file, from));

@@ -56,7 +56,7 @@ absl::Status DumpTransactionIndex(FileIo& io, const std::filesystem::path& path,
                              " lastOffset: ", entry.last_offset.value,
                              " lastStableOffset: ", entry.last_stable_offset.value));
   if (content.size() % kTransactionIndexEntryBytes != 0)
-    report.Problem(path, absl::StrCat("size ", content.size(), " is no multiple of ", kTransactionIndexEntryBytes));
+    report.Problem(path, absl::StrCat("size ", content.size(), " is not a multiple of ", kTransactionIndexEntryBytes));
   return absl::OkStatus();
 }
 

@@ -208,7 +208,7 @@ class FollowRun {
     const bool changed = settings.values != values_;
     values_ = settings.values;
     progress_.Notice({.kind = NoticeKind::kSettings,
-                      .text = changed ? "settings are read again" : "settings are read again, as they were",
+                      .text = changed ? "settings reloaded" : "settings reloaded, with no changes",
                       .ends_trouble = std::exchange(settings_trouble_, false)});
     const int32_t fetchers = settings.follow.fetcher.num_replica_fetchers;
     if (settings.follow.scales_fetchers)

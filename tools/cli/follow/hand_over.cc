@@ -65,7 +65,8 @@ absl::StatusOr<std::vector<TopicToHandOver>> FindTopics(FileIo& io, const std::f
                                             "elsewhere"));
       SLIP_ASSIGN_OR_RETURN(const std::optional<Uuid> id, ReadPartitionMetadata(io, log_dir / name));
       if (!id || (partition > 0 && *id != found.id))
-        return Refuse(log_dir, absl::StrCat("has no topic id for ", name, ", or another one than for ", topic, "-0"));
+        return Refuse(log_dir, absl::StrCat("has no topic id for ", name, ", or its topic id differs from the id of ",
+                                            topic, "-0"));
       found.id = *id;
       SLIP_ASSIGN_OR_RETURN(const LeaderEpochCache epochs,
                             LeaderEpochCache::Load(io, log_dir / name / "leader-epoch-checkpoint"));

@@ -84,7 +84,7 @@ absl::StatusOr<std::vector<std::byte>> AddTopicsToBootstrap(ByteSpan bootstrap, 
     if (!BeginsWithTopic(batches.batch())) kept.push_back(batches.batch());
   }
   SLIP_RETURN_IF_ERROR(batches.status());
-  if (batches.valid_bytes() != bootstrap.size() || kept.empty()) return absl::DataLossError("it ends too early");
+  if (batches.valid_bytes() != bootstrap.size() || kept.empty()) return absl::DataLossError("the file ends too early");
   std::optional<RecordBatchView> footer;  // where readers stop
   if (kept.size() > 1 && kept.back().is_control()) {
     footer = kept.back();

@@ -32,7 +32,8 @@ absl::Status CheckHost(absl::string_view host, absl::string_view own_name) {
       IsOfKubernetesService(name) || (!name.empty() && absl::EqualsIgnoreCase(name, asio::ip::host_name(ignored))))
     return absl::OkStatus();
   return absl::PermissionDeniedError(
-      absl::StrCat("the name '", name, "' is not known here: use the IP address, or NAME.NAMESPACE.svc in Kubernetes"));
+      absl::StrCat("the name '", name,
+                   "' is not accepted in the Host header: use the IP address, or NAME.NAMESPACE.svc in Kubernetes"));
 }
 
 absl::Status CheckChange(const HttpRequest& request) {

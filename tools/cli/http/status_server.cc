@@ -127,7 +127,7 @@ HttpResponse StatusServer::Handle(const HttpRequest& request) {
     if (request.method != "POST") return Refuse(405, "only POST works here");
     return ChangePause(request, request.path == "/pause");
   }
-  return Refuse(404, "there are /, /status, /metrics, /healthz, /readyz, /pause and /resume");
+  return Refuse(404, "unknown path; the paths are /, /status, /metrics, /healthz, /readyz, /pause and /resume");
 }
 
 HttpResponse StatusServer::ChangePause(const HttpRequest& request, bool paused) {
@@ -137,7 +137,7 @@ HttpResponse StatusServer::ChangePause(const HttpRequest& request, bool paused) 
   const absl::StatusOr<size_t> changed = source_->SetPaused(*topics, paused);
   if (absl::IsUnimplemented(changed.status())) return Refuse(501, changed.status().message());
   if (!changed.ok()) return Refuse(400, changed.status().message());
-  if (*changed == 0) return Refuse(404, "no topic here has such a name");
+  if (*changed == 0) return Refuse(404, "no topic of this mirror matches");
   return {.content_type = kJson, .body = absl::StrCat("{\"partitions\":", *changed, "}\n")};
 }
 

@@ -137,7 +137,8 @@ absl::StatusOr<PromoteFlags> ParsePromoteCommand(absl::string_view command) {
       is_known = is_known && absl::Base64Unescape(topic, &flags.topics.emplace_back());
   else
     is_known = is_known && command.empty();
-  if (!is_known) return absl::InvalidArgumentError("unknown command: use the link's own release");
+  if (!is_known)
+    return absl::InvalidArgumentError("unknown command: use the same Slipstream release as the running link");
   return flags;
 }
 
@@ -162,7 +163,7 @@ absl::Status CallLink(const std::filesystem::path& log_dir, const std::string& c
     std::fflush(stdout);
     received.erase(0, size);
   }
-  return absl::UnavailableError("the link has ended before it had done the command; its own output says why");
+  return absl::UnavailableError("the link exited before it finished the command; see the link's output for the reason");
 }
 
 }  // namespace slipstream

@@ -109,7 +109,7 @@ class MirrorRun {
                        if (!status.ok() && (running > 0 || !is_first))
                          progress_.Notice({.severity = NoticeSeverity::kError,
                                            .text = absl::StrCat(each.name, " has failed: ", status.message(),
-                                                                running > 0 ? "; the other flows go on" : "")});
+                                                                running > 0 ? "; the other flows continue" : "")});
                        if (running == 0) io_.stop();
                      });
     }
@@ -181,7 +181,7 @@ class MirrorRun {
     }
     const std::string change = topic.target_partitions == 0 ? "would be created"
                                : topic.target_partitions < topic.partitions
-                                   ? absl::StrCat("has ", topic.target_partitions, ", would get more")
+                                   ? absl::StrCat("has ", topic.target_partitions, ", would get more partitions")
                                    : "is there";
     PrintTo(stdout, "{}{} ({}) -> {} ({})\n", flow.empty() ? "" : flow + ": ", topic.source,
             PartitionsAtTerminal(topic.partitions), topic.target, change);

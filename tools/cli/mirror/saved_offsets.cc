@@ -27,7 +27,7 @@ constexpr char kSavedJsonExample[] = R"({"orders":{"0":1200}})";
 constexpr char kSavedFlinkExample[] = "partition:0,offset:42;partition:1,offset:300";
 constexpr char kSavedConnectExample[] =
     R"({"offsets":[{"partition":{"kafka_topic":"orders","kafka_partition":0},"offset":{"kafka_offset":42}}]})";
-constexpr char kWhichSparkFile[] = "; give it a whole file of the checkpoint's folder offsets";
+constexpr char kWhichSparkFile[] = "; pass a whole file from the checkpoint's folder offsets";
 
 template <typename... Parts>
 absl::Status NotWrittenAs(const char* example, const Parts&... what) {
@@ -228,7 +228,7 @@ absl::StatusOr<std::vector<SavedOffsets>> ParseSavedOffsets(absl::string_view co
   const bool is_flink = !absl::StrContains(text, "{") && absl::StrContains(text, "partition");
   if (!is_flink && !flink_topic.empty())
     return absl::InvalidArgumentError(
-        absl::StrCat("is not Flink's text, such as ", kSavedFlinkExample, "; only that takes --topic"));
+        absl::StrCat("is not Flink's text, such as ", kSavedFlinkExample, "; --topic is only for that format"));
   if (text.size() > 1 && text[0] == 'v' && absl::ascii_isdigit(static_cast<unsigned char>(text[1])))
     return ReadSparkCheckpoint(text);
   std::vector<SavedOffsets> saved(1);

@@ -82,9 +82,9 @@ size_t ReplaceByPlaces(SavedOffsets& saved, const OffsetTranslator::Places& plac
     if (!place.ok())
       PrintTrouble(absl::StrCat(what, place.status().message()));
     else if (!place->is_exact)
-      PrintTrouble(what + (flags.allows_repeats
-                               ? "a consumer may read some records again"
-                               : "its exact place is not known; --allow-repeats gives one that skips no record"));
+      PrintTrouble(what + (flags.allows_repeats ? "a consumer may read some records again"
+                                                : "the exact target offset is not known; --allow-repeats gives an "
+                                                  "offset that skips no record, but may repeat some"));
     if (place.ok() && (place->is_exact || flags.allows_repeats))
       translated[{names.Of(name.topic), name.partition}] = place->offset;
     else

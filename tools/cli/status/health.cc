@@ -103,7 +103,7 @@ void AddGroupProblems(const RunStatus& status, HealthProblems& problems) {
                       .cause = "A consumer group is ahead at the target, and would skip records there.",
                       .remedy =
                           "The group may have moved, or the source's offsets may have been reset or restored. "
-                          "Only if those are right, delete its offsets at the target."};
+                          "Delete the group's offsets at the target only if the source's offsets are right."};
   for (const GroupStatus& group : status.groups) {
     if (group.trouble) continue;
     if (group.state == "failed") CountInProblem(group, failed);
@@ -123,10 +123,11 @@ void AddAuditWarnings(const RunStatus& status, HealthProblems& problems) {
       const std::string name(NameOf(line.example.cause));
       const bool is_listed = std::ranges::find(problems, name, &HealthProblem::name) != problems.end();
       if (line.example.verdict() != Verdict::kShort || is_listed) continue;
-      problems.push_back({.name = name,
-                          .cause = "The audit has found a difference that stops no copy.",
-                          .remedy = AsSentence(line.Remedy()),
-                          .reason = line.Describe()});
+      problems.push_back(
+          {.name = name,
+           .cause = "The audit has found a difference between source and target that does not stop copying.",
+           .remedy = AsSentence(line.Remedy()),
+           .reason = line.Describe()});
     }
   }
 

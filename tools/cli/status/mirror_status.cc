@@ -137,7 +137,7 @@ RunStatus MirrorStatus::Status() {
         shown.severity = NoticeSeverity::kError;
       } else if (is_elsewhere) {
         shown.state = NameOf(MirrorState::kFindingPosition);
-        shown.reason = "the target's group coordinator has not said yet which mirror copies this partition";
+        shown.reason = "the target's group coordinator has not assigned this partition to a mirror yet";
         shown.severity = NoticeSeverity::kWarning;
         shown.awaits_leader = 1;
       }

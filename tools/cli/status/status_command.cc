@@ -59,7 +59,7 @@ absl::StatusOr<HttpResponse> Call(const ControlFlags& flags, const std::string& 
   const nlohmann::json body = nlohmann::json::parse(response->body, nullptr, false);
   const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
                               ? body["error"].get<std::string>()
-                              : absl::StrCat("HTTP status ", response->status, ": this is no slipstream");
+                              : absl::StrCat("HTTP status ", response->status, ": this server is not Slipstream");
   const ExitCode code = response->status == 400 ? ExitCode::kUsage : ExitCode::kRuntime;
   return WithExitCode(absl::FailedPreconditionError(absl::StrCat(flags.http, ": ", why)), code);
 }

@@ -45,7 +45,8 @@ bool IsForeignRow(const nlohmann::json& partition) { return partition.value("for
 
 std::string ShownReason(const nlohmann::json& partition) {
   if (partition.contains("reason") || !IsForeignRow(partition)) return Cell(partition, "reason");
-  return "not a topic of the link: Kafka has placed it here, and the link moves it to another broker";
+  return "not a topic of the link: Kafka assigned this replica to the link's broker, and the link reassigns it to "
+         "another broker";
 }
 
 Row RowOf(const nlohmann::json& partition) {
@@ -143,7 +144,7 @@ std::string DescribeAuditNote(const nlohmann::json& note) {
 
 std::string DescribeAudit(const nlohmann::json& audit) {
   const std::string name = audit.contains("flow") ? "audit of " + Cell(audit, "flow") : "audit";
-  if (!audit.contains("time")) return name + ": none has ended yet\n";
+  if (!audit.contains("time")) return name + ": the first audit has not finished yet\n";
   std::vector<std::string> counts;
   for (const Verdict verdict : kAllVerdicts)
     if (const size_t count = audit.value(std::string(NameOf(verdict)), size_t{0}); count > 0)

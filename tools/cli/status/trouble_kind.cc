@@ -20,11 +20,12 @@ TroubleText DescribeTrouble(TroubleKind kind) {
       return {"The source deleted or lost records that the copy needs.",
               "To continue without them, set --on-gap (gap.policy in the file) as the message in the log says."};
     case TroubleKind::kIncomplete:
-      return {"An audit has found records, offsets or settings that are missing, doubled or different in the copy.",
-              "Read its cause in the status, and do not move applications before it is gone."};
+      return {"An audit has found records, offsets or settings that are missing, duplicated or different in the copy.",
+              "The status shows the cause. Fix it before you move applications."};
     case TroubleKind::kKeepsLess:
       return {"The copy has a setting that deletes records which the source keeps.",
-              "Change it at the target, or give the topic its own mirror with that value as --topic-config."};
+              "Change the setting at the target, or copy the topic with a separate mirror and pass the target's value "
+              "as --topic-config."};
     case TroubleKind::kLeftOut:
       return {"The source does not list the topic, or it is not selected any more.",
               "If you still need it, check the topic patterns and the DESCRIBE permission."};
@@ -33,8 +34,8 @@ TroubleText DescribeTrouble(TroubleKind kind) {
               "Repair, mount or replace the disk, then restart."};
     case TroubleKind::kMissedTombstones:
       return {"The source may have removed tombstones before they were copied, so deleted keys may remain in the copy.",
-              "Make a new copy, or keep this one with --accept-keys TOPIC. A mirror that is no link also has "
-              "--repair-keys TOPIC."};
+              "Copy the topic again, or keep those keys with --accept-keys TOPIC. A mirror, but not a link, can remove "
+              "them with --repair-keys TOPIC."};
     case TroubleKind::kNoLeader:
       return {"A leader is missing, does not respond, or refuses the request.",
               "Check the brokers and the network; copying resumes by itself."};
@@ -48,7 +49,8 @@ TroubleText DescribeTrouble(TroubleKind kind) {
       return {"Records wait after a transaction that has been open at the source for over 15 minutes.",
               "Wait until it ends, or abort it with kafka-transactions."};
     case TroubleKind::kOtherCluster:
-      return {"An address leads to another cluster now.", "Correct the address, or make a new copy of that cluster."};
+      return {"A different cluster now responds at the configured address.",
+              "Correct the address, or make a new copy of that cluster."};
     case TroubleKind::kOutOfSync:
       return {"This broker's replica is outside the ISR.",
               "If its lag does not shrink, check the throttle, the network and the disk."};
@@ -58,24 +60,26 @@ TroubleText DescribeTrouble(TroubleKind kind) {
     case TroubleKind::kRecordTooLarge:
       return {"A record is larger than the target accepts.", "Raise max.message.bytes of the topic at the target."};
     case TroubleKind::kRetrying:
-      return {"The partition waits after an error, and is tried again.",
+      return {"An error has interrupted the partition, and Slipstream retries.",
               "If this lasts, look up its reason on the troubleshooting page."};
     case TroubleKind::kSourceSilent:
       return {"The source of the link has not responded for 30 seconds.",
               "Bring it back, or run mirror promote --without-source if it is lost for good."};
     case TroubleKind::kStoreDamaged:
       return {"The store has lost or changed objects of kept restore points.",
-              "Bring them back from earlier versions, or prune the restore points that backup list calls damaged."};
+              "Recover the objects from the bucket's earlier versions, or prune the restore points that backup list "
+              "shows as damaged."};
     case TroubleKind::kStoreStalled:
       return {"The store of the backup fails or does not respond.",
               "Check the store and its free space; the backup resumes by itself."};
     case TroubleKind::kUnderMinIsr:
       return {"Fewer replicas are in sync than min.insync.replicas.", "Bring the other brokers back."};
     case TroubleKind::kUnproven:
-      return {"A side does not respond to the audit, or refuses it.",
-              "Check the brokers and this client's permissions."};
+      return {
+          "The audit could not check the copy, because the source or the target did not respond or refused a request.",
+          "Check the brokers and this client's permissions."};
     case TroubleKind::kWrittenAfterPromote:
-      return {"The source's topic has got records since it was promoted; the target lacks them.",
+      return {"A producer wrote to the source's topic after the promote; the target lacks these records.",
               "Move the producer to the target, and write these records there."};
   }
   return {};

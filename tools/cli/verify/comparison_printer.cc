@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds kComparedLineEvery{200};
 
 void PrintLaterStarts(absl::string_view side, size_t partitions) {
   if (partitions == 0) return;
-  PrintTo(stdout, "{} later in {} than in the other: compared from there\n",
+  PrintTo(stdout, "{} later in {} than in the other side: compared from the later start\n",
           CountedAtTerminal(partitions, "partition begins", "partitions begin"), std::string(side));
 }
 

@@ -142,12 +142,12 @@ absl::string_view EndedCopy::Remedy(const AuditItem& item) const {
   if (item.kind != ItemKind::kPartition) return "";
   if (is_restored && item.cause == Cause::kLag) return "run the restore, or run it again if it was interrupted";
   if (is_restored && item.cause == Cause::kNoNote)
-    return "give the --at of the restore; if a link has copied a restored log dir, give that as A; otherwise add "
-           "--records, which compares each record";
+    return "give the --at of the restore; if a link has copied a restored log dir, give that log dir as A; otherwise "
+           "add --records, which compares each record";
   if (!promoted.contains(item.name)) return "";
   if (item.cause == Cause::kNoNote)
-    return "the source has probably got records or a commit after the promote; stop its producers, and add "
-           "--records to see the first difference";
+    return "the source has probably received records or an offset commit after the promote; stop its producers, and "
+           "add --records to see the first difference";
   if (item.cause == Cause::kGap)
     return "the source got records after the promote and has deleted some; stop its producers, save any that it "
            "still has, then use --excuse";

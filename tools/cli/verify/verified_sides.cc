@@ -119,8 +119,9 @@ absl::Status RefuseNumberOfSides(const VerifyFlags& flags, size_t sides) {
 
   std::string advice = ": A or --bootstrap-server, and B or --target (see slipstream verify --help)";
   if (sides == 0 && !flags.configs.empty())
-    advice = absl::StrCat(". ", flags.configs.front(),
-                          " names no sides: a mirror's file has a line clusters=..., and a backup's file to=...");
+    advice = absl::StrCat(
+        ". ", flags.configs.front(),
+        " does not say what to compare: a mirror's file has a line clusters=..., and a backup's file to=...");
   else if (sides == 1 && (IsMirrorFile(flags.a) || IsBackupFile(flags.a)))
     advice = absl::StrCat("; did you mean '--config ", flags.a, "'?");
   return absl::InvalidArgumentError(absl::StrCat("verify compares two sides, but was given ", sides, advice));

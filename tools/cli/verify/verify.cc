@@ -32,7 +32,7 @@ absl::Status CompareUntilSignal(const VerifyRequest& request, bool json, VerifyR
 
   const bool has_backup = request.a.is_backup() || request.b.is_backup();
   if (has_backup && !request.options.records && !json)
-    PrintTo(stdout, "the records themselves were not read; --records does that\n");
+    PrintTo(stdout, "the records themselves were not read; add --records to compare them\n");
   return absl::OkStatus();
 }
 
@@ -72,9 +72,9 @@ absl::Status VerifyGroups(const VerifyRequest& request, bool json) {
 absl::Status CheckVerifyFlags(const VerifyFlags& flags, const VerifiedSide& a, const VerifiedSide& b) {
   const bool has_backup = a.is_backup() || b.is_backup();
   if (!flags.options.at.empty() && !has_backup)
-    return absl::InvalidArgumentError("--at chooses the restore point of a backup, but neither side is one");
+    return absl::InvalidArgumentError("--at chooses the restore point of a backup, but neither side is a backup");
   if (!flags.age_max.empty() && !has_backup)
-    return absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one");
+    return absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is a backup");
   if (flags.options.records && !flags.options.complete && !has_backup && (!a.is_cluster() || !b.is_cluster()))
     return absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX");
   return absl::OkStatus();

@@ -226,7 +226,7 @@ class StartsTest(MoveTestCase):
         self.copy(["mirror", "--source", self.target.proxy.address, "--target", self.source.proxy.address, "--topic", "stock",
                    "--topic-prefix", "west."])
         plan = self.plan("--topic", ".*", "--topic-prefix", "east.")
-        self.assertEqual(self.assert_planned(plan, "topics", "ok", "not copied back")["topics"], ["west.stock"])
+        self.assertEqual(self.assert_planned(plan, "topics", "ok", "would not be copied back")["topics"], ["west.stock"])
         self.assert_planned(plan, "topics", "ok", "to copy: 1,")
         self.assert_planned(plan, "create", "ok", "missing copies: 1")
 

@@ -123,7 +123,7 @@ TEST_F(DumpTest, Log30_ACutTailIsReportedAtEveryByte) {
     Put(path, absl::string_view(whole).substr(0, size));
     const absl::Status status = Dump(path);
     EXPECT_TRUE(absl::IsDataLoss(status)) << size << ": " << status;
-    EXPECT_THAT(text_, HasSubstr("the last batch, at byte 298, is cut")) << size;
+    EXPECT_THAT(text_, HasSubstr("the last batch, at byte 298, is truncated")) << size;
     EXPECT_THAT(
         text_, HasSubstr(absl::StrCat("Found ", size - 298, " invalid bytes at the end of ", path.filename().native())))
         << size;
@@ -194,9 +194,9 @@ TEST_F(DumpTest, Log72_RoomAllocatedAheadIsNoProblem) {
   Put(path / kFirstIndex, absl::StrCat(Content(path / kFirstIndex), std::string(800, '\0')));
   Put(path / kFirstTimeIndex, absl::StrCat(Content(path / kFirstTimeIndex), std::string(1200, '\0')));
   EXPECT_TRUE(Dump(path).ok()) << text_;
-  EXPECT_THAT(text_, HasSubstr("Found 3145728 bytes allocated ahead at the end of 00000000000000000000.log"));
-  EXPECT_THAT(text_, HasSubstr("Found 800 bytes allocated ahead at the end of 00000000000000000000.index"));
-  EXPECT_THAT(text_, HasSubstr("Found 1200 bytes allocated ahead at the end of 00000000000000000000.timeindex"));
+  EXPECT_THAT(text_, HasSubstr("Found 3145728 bytes preallocated at the end of 00000000000000000000.log"));
+  EXPECT_THAT(text_, HasSubstr("Found 800 bytes preallocated at the end of 00000000000000000000.index"));
+  EXPECT_THAT(text_, HasSubstr("Found 1200 bytes preallocated at the end of 00000000000000000000.timeindex"));
   Put(path / kFirstLog, absl::StrCat(Content(path / kFirstLog), "x"));
   EXPECT_TRUE(absl::IsDataLoss(Dump(path)));
 }
@@ -219,12 +219,12 @@ TEST_P(BadIndexTest, Log94_IsReported) {
 INSTANTIATE_TEST_SUITE_P(
     All, BadIndexTest,
     ::testing::Values(
-        IndexCase{"size", "00000008 00000134 000000", "size 11 is no multiple of 8"},
+        IndexCase{"size", "00000008 00000134 000000", "size 11 is not a multiple of 8"},
         IndexCase{"offset", "00000007 00000134", "entry (offset: 7 position: 308): the batch there ends at offset 8"},
         IndexCase{"position", "00000008 00000135", "entry (offset: 8 position: 309): no batch of the log starts there"},
         IndexCase{"beyond", "00000008 00000134 00000010 00000500",
                   "entry (offset: 16 position: 1280): it lies beyond the last whole batch of the log"},
-        IndexCase{"falling", "0000000f 000002cb 00000008 00000134", "(offset: 8 position: 308) does not rise"},
+        IndexCase{"falling", "0000000f 000002cb 00000008 00000134", "(offset: 8 position: 308) is not greater"},
         IndexCase{"negative", "ffffffff 00000000 00000008 00000134", "(offset: -1 position: 0) below the base offset"}),
     [](const auto& test) { return test.param.name; });
 
@@ -240,12 +240,12 @@ TEST_P(BadTimeIndexTest, Log94_IsReported) {
 // 1700000000063 = 0x18bcfe5683f belongs to offset 8.
 INSTANTIATE_TEST_SUITE_P(
     All, BadTimeIndexTest,
-    ::testing::Values(IndexCase{"size", "0000018bcfe5683f 00000008 00", "size 13 is no multiple of 12"},
+    ::testing::Values(IndexCase{"size", "0000018bcfe5683f 00000008 00", "size 13 is not a multiple of 12"},
                       IndexCase{"timestamp", "0000018bcfe56840 00000008",
                                 "the largest timestamp of that batch is 1700000000063"},
                       IndexCase{"offset", "0000018bcfe5683f 00000007", "no batch of the log ends with that offset"},
                       IndexCase{"beyond", "0000018bcfe5683f 00000010", "beyond the last whole batch"},
-                      IndexCase{"repeats", "0000018bcfe5683f 00000008 0000018bcfe5683f 00000008", "does not rise"}),
+                      IndexCase{"repeats", "0000018bcfe5683f 00000008 0000018bcfe5683f 00000008", "is not greater"}),
     [](const auto& test) { return test.param.name; });
 
 TEST_F(DumpTest, Log94_AnIndexWithoutItsLogIsReported) {
@@ -296,7 +296,7 @@ TEST_F(DumpTest, Log43_Log198_AbortEntries) {
   EXPECT_THAT(text_, HasSubstr("version: 0 producerId: 1 firstOffset: 0 lastOffset: 29 lastStableOffset: 8\n"));
   Put(path, absl::StrCat(entry, entry.substr(0, 5)));
   EXPECT_TRUE(absl::IsDataLoss(Dump(path)));
-  EXPECT_THAT(text_, HasSubstr("size 39 is no multiple of 34"));
+  EXPECT_THAT(text_, HasSubstr("size 39 is not a multiple of 34"));
   std::string newer = entry;
   newer[1] = 1;
   Put(path, newer);

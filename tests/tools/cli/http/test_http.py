@@ -174,7 +174,7 @@ class HttpTest(ProgramTestCase):
                          f"diverged (1 partition): {trouble['cause']} {trouble['remedy']}")
         # The page itself may pause.
         browser.run("document.querySelector('#pause input').value = 'none'; document.querySelector('#pause button').click()")
-        wait_until(lambda: browser.run("document.querySelector('#answer').textContent") == "no topic here has such a name",
+        wait_until(lambda: browser.run("document.querySelector('#answer').textContent") == "no topic of this mirror matches",
                    lambda: browser.run("document.body.innerText"), 30)
         run.terminate()
 
