@@ -78,5 +78,5 @@ class PackageTest(ProgramTestCase):
             config = self.work / f"{command}.properties"
             config.write_text(re.sub(r"(?<=http=).*", "127.0.0.1:0", text))
             run = self.check(EXIT_CANNOT_START, command, "--config", config)
-            self.assertNotIn("has no meaning", run.stderr)
+            self.assertNotIn("is not a known setting", run.stderr)
             self.assertIn("127.0.0.1:1", run.stderr)

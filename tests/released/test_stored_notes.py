@@ -60,7 +60,7 @@ class MirrorNotesTest(ProgramTest):
     def test_a_swapped_mirror_deletes_nothing(self):
         run, starts = self.follow_deletes(self.west, self.east)
         self.assertEqual(starts, [0, 0])
-        self.assertIn("a mirror has stored that the source has the copy", run.stderr)
+        self.assertIn("a mirror has recorded that this topic is copied in the opposite direction", run.stderr)
 
     def test_a_mirror_resumes_and_names_the_replaced_timestamp_type(self):
         firsts = {"orders": 0, "returned": 0, "late": 10}

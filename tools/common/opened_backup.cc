@@ -75,7 +75,7 @@ absl::StatusOr<const RestorePointSummary*> OpenedBackup::Require(const std::stri
   if (summary == nullptr) {
     const std::string why =
         history.restore_points.empty()
-            ? " has no restore point yet: the backup has not caught up once"
+            ? " has no restore point yet: the backup has never caught up with the source"
             : absl::StrCat(" has no restore point at or before ", FormatPointInTime(*time), "; its oldest is ",
                            FormatPointInTime(history.restore_points.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);

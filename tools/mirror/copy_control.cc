@@ -265,11 +265,11 @@ void CopyControl::ReportDoubles(const MirroredPartition& partition, const Mirror
   };
   if (position.doubled > 0)
     warn(absl::StrCat("the target has ", position.doubled, " records twice"),
-         "it did not recognise them when they came again", position.doubled);
+         "the target did not detect the duplicates when they were sent again", position.doubled);
   if (position.duplicates_max <= 0) return;
 
   const char* cause = "nothing proves that the target has all earlier records";
-  if (position.may_double) cause = "the source has deleted some since the mirror's last checkpoint";
+  if (position.may_double) cause = "the source has deleted some records since the mirror's last checkpoint";
   if (position.chosen != ChosenPlace::kNone) cause = "--start-at appends them whether or not the target has them";
   warn(absl::StrCat("up to ", position.duplicates_max, " records may be copied again from offset ",
                     position.source_next.value, " on"),
@@ -282,7 +282,7 @@ void CopyControl::ReportGap(const MirroredPartition& partition, const MirrorPosi
                  .text = absl::StrCat(partition.source.ToString(), ": ", DescribeGapBefore(position),
                                       "; copying the records after them"),
                  .partitions = {partition.source},
-                 .cause = "a gap is passed"});
+                 .cause = "deleted offsets are skipped"});
 }
 
 bool CopyControl::StopLoop(MirroredPartition& partition) {
@@ -412,7 +412,7 @@ absl::StatusOr<ProducerStamp> CopyControl::ReserveEpoch(MirroredPartition& parti
   constexpr int kEpochsAhead = 10;
   ProducerStamp producer = checkpoints_.Find(partition)->producer;
   if (producer.producer_id < 0 || producer.producer_epoch >= std::numeric_limits<int16_t>::max() - kEpochsAhead)
-    return absl::FailedPreconditionError("the mirror's producer has no epoch left for the tombstones");
+    return absl::FailedPreconditionError("the mirror has no unused producer epoch for writing the tombstones");
   producer = {producer.producer_id, static_cast<int16_t>(producer.producer_epoch + kEpochsAhead), 0};
   Detach(partition);
   Of(partition).hold = Holding::kAwaitsCheckpoint;

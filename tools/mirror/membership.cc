@@ -76,13 +76,14 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
 asio::awaitable<void> Membership::CopyAlone(const absl::Status& why) {
   co_await GiveUpAll();
   is_alone_ = is_only_member_ = true;
-  notice_(
-      {.severity = absl::IsPermissionDenied(why) ? NoticeSeverity::kWarning : NoticeSeverity::kInfo,
-       .text = absl::StrCat(
-           "this mirror copies everything itself, so start no second one with its file: ", why.message(),
-           absl::IsPermissionDenied(why)
-               ? absl::StrCat("; to let several share the work, allow their user to READ group ", group_id_, " there")
-               : "")});
+  notice_({.severity = absl::IsPermissionDenied(why) ? NoticeSeverity::kWarning : NoticeSeverity::kInfo,
+           .text = absl::StrCat(
+               "this mirror copies everything itself, so do not start a second mirror with the same configuration: ",
+               why.message(),
+               absl::IsPermissionDenied(why)
+                   ? absl::StrCat("; to let several mirrors share the work, allow their user to READ group ", group_id_,
+                                  " there")
+                   : "")});
   while (!tasks_.cancelled()) {
     share_again_ = false;
     phase_ = Phase::kSettled;
@@ -121,8 +122,8 @@ bool Membership::is_heard() const {
 
 absl::Status Membership::Disagreement() const {
   return absl::FailedPreconditionError(absl::StrCat("the members of group ", group_id_,
-                                                    " have other rules for the names of topics, or are no mirrors; ",
-                                                    "give all the same rules in the same order"));
+                                                    " have other rules for renaming topics, or are not mirrors; ",
+                                                    "give all mirrors the same rules in the same order"));
 }
 
 absl::Status Membership::CheckAgreement() const {

@@ -110,10 +110,10 @@ asio::awaitable<absl::StatusOr<JoinGroupResponse>> Membership::Join() {
       refused_since_ = std::nullopt;
       if (!absl::StrContains(response.protocol_name.value_or(""), kWithNames) &&
           std::exchange(may_have_other_prefixes_, false))
-        notice_(
-            {.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat("other members of group ", group_id_, " are of an earlier release, or have another ",
-                                  "prefix for topics. With another prefix each copy gets only some partitions")});
+        notice_({.severity = NoticeSeverity::kWarning,
+                 .text = absl::StrCat(
+                     "other members of group ", group_id_, " are of an earlier release, or have another ",
+                     "prefix for topics. If the prefixes differ, each target topic gets only some partitions")});
       if (IsSticky(response) || !was_sticky) co_return response;
       // An earlier release has come in while members hold partitions. This generation must get no assignment.
       ++round_;

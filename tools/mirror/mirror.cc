@@ -290,7 +290,7 @@ void Mirror::ReportOtherOffsets() {
   if (topics.empty()) return;
   notice_(
       {.text = absl::StrCat(NameSomeTopics(topics), ": records have other offsets at the target; `slipstream mirror ",
-                            "translate` converts those that a program keeps outside Kafka")});
+                            "translate` converts offsets that an application stores outside Kafka")});
 }
 
 void Mirror::Stop() {

@@ -130,7 +130,7 @@ absl::StatusOr<const MirrorCheckpoint*> OffsetTranslator::CheckpointOf(const Top
   if (found == checkpoints_.end() ||
       AreDifferentTopics(found->second.target_topic_id, target_.metadata().topics.at(copy.topic).topic_id))
     return absl::NotFoundError(
-        "the target has no checkpoint of a mirror for it. Check that the clusters are not swapped; "
+        "the target has no checkpoint of a mirror for this partition. Check that the clusters are not swapped; "
         "a link keeps the offsets, so they need no translation");
   if (has_source() && !source_.metadata().LeaderOf(name))
     return absl::NotFoundError(

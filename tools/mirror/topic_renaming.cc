@@ -170,9 +170,9 @@ std::vector<std::string> TopicRenaming::ExplainIdleRules(const std::vector<std::
       const auto groups = rule.pattern.Match(topic);
       return groups.ok() && !groups->empty();
     });
-    sentences.push_back(absl::StrCat(
-        "the rule '", rule.text, "' renames no topic: ",
-        is_hidden ? "an earlier rule matches first" : "its pattern matches the whole name of none that is selected"));
+    sentences.push_back(absl::StrCat("the rule '", rule.text, "' renames no topic: ",
+                                     is_hidden ? "an earlier rule matches first"
+                                               : "its pattern does not match the whole name of any selected topic"));
   }
   return sentences;
 }

@@ -32,7 +32,7 @@ class EventHubsTest(MoveTestCase):
         self.source.set("orders", "max.message.bytes", 4_000_000)
         self.write(LINES, "batch.size=2000000", "max.request.size=4000000", "linger.ms=60000")
         hub = StandIn(self.target, HUB)
-        self.assertIn("the target closes connections at large requests", self.mirror().output)
+        self.assertIn("the target closes the connection on large requests", self.mirror().output)
         self.assert_copied()
         closed = hub.closed
         self.restore("--target-config", self.file("hub.properties", "max.request.size=1000000"))
@@ -111,7 +111,7 @@ class FixedCleanupPolicyTest(MoveTestCase):
     def test_a_topic_that_was_created_with_another_policy_fails(self):
         StandIn(self.target, MSK_SERVERLESS)
         self.target.create("orders")
-        self.assert_planned(self.plan(expected=EXIT_RUNTIME), "topic settings", "failed", "keep less", "delete instead of compact")
+        self.assert_planned(self.plan(expected=EXIT_RUNTIME), "topic settings", "failed", "retain less data", "delete instead of compact")
         self.assertIn("cleanup.policy=delete instead of compact", self.mirror(expected=EXIT_RUNTIME).stderr)
 
 

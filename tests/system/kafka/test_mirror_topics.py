@@ -60,7 +60,7 @@ class MirrorTopicsTest(MirrorTestCase):
         self.target.driver.create_topic("narrow", [[1]] * 3)
         self.target.driver.produce("narrow", 10, partition=2)
         refused = self.mirror("narrow", expected=EXIT_RUNTIME)
-        self.assertRegex(refused.stderr, "nothing is written to topic narrow of the target, because it is no copy: narrow-2 has records")
+        self.assertRegex(refused.stderr, "nothing is written to topic narrow of the target, because it is not a copy: narrow-2 has records")
         self.assertEqual(self.target.driver.end_offsets("narrow"), [0, 0, 10])
 
     def test_the_targets_own_settings_win_at_each_sync(self):

@@ -86,8 +86,9 @@ TEST(DoctorTest, TheAdviceOnRightsNamesTheClientAsTheClusterDoes) {
             "allow it with kafka-acls --bootstrap-server b1:9092 --command-config ADMIN.properties --add "
             "--allow-principal 'User:alice' --operation Read --topic 't'");
   EXPECT_THAT(advice({.protocol = SecurityProtocol::kSsl}), HasSubstr("'User:ANONYMOUS'"));
-  EXPECT_THAT(advice({.protocol = SecurityProtocol::kSsl, .tls = {.certificate_location = "client.pem"}}),
-              AllOf(HasSubstr("'User:SUBJECT'"), HasSubstr("where SUBJECT is that of this client's certificate")));
+  EXPECT_THAT(
+      advice({.protocol = SecurityProtocol::kSsl, .tls = {.certificate_location = "client.pem"}}),
+      AllOf(HasSubstr("'User:SUBJECT'"), HasSubstr("where SUBJECT is the subject of this client's certificate")));
 }
 
 TEST(DoctorTest, TheAdviceOnIoUringNamesWhatRefusesIt) {

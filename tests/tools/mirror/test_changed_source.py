@@ -14,7 +14,7 @@ from tests.support.two_leaders import TwoLeadersTestCase
 from tests.system.situations.clusters import write_log_dir
 
 ORIGINS = "slipstream-mirror-origins"
-MAY_BE_OTHERS = "may be another user's: orders"
+MAY_BE_OTHERS = "another user may have copied them: orders"
 
 
 def forbid(name):

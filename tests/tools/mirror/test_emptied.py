@@ -13,7 +13,7 @@ from tests.support.proxy import Proxy
 from tests.support.two_leaders import TwoLeadersTestCase
 
 COPIED = 10
-LOSS = "orders-0 has lost records before others that were copied"
+LOSS = "orders-0 has lost records, but still has later copied records"
 NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER = 19, 45
 
 

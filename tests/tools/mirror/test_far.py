@@ -72,7 +72,7 @@ class RequestSizeTest(CopyTestCase):
 
     def test_the_limit_is_found_out(self):
         run, broker = self.copy("found")
-        self.assertIn("the target closes connections at large requests", run.output)
+        self.assertIn("the target closes the connection on large requests", run.output)
         self.assertIn("300000", broker.stderr)
 
 

@@ -131,7 +131,7 @@ class NamesTest(TwoLeadersTestCase):
         second = self.start(*self.mirror_args("--group-id", "both", "--rename", "orders=b"))
         self.addCleanup(second.kill)
         self.fill("orders")
-        wait_until(lambda: "other rules for the names" in second.stderr and self.target.offset("a", 0) == 5, lambda: str(second))
+        wait_until(lambda: "other rules for renaming topics" in second.stderr and self.target.offset("a", 0) == 5, lambda: str(second))
         self.assertEqual(self.copies(), {"a": "orders"})
         self.assertEqual(first.terminate(), EXIT_DONE)
         wait_until(lambda: self.copies() == {"a": "orders", "b": "orders"}, lambda: str(second))

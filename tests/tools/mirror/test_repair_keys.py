@@ -96,7 +96,7 @@ class RepairKeysTest(TwoLeadersTestCase):
         self.source.produce("orders", 0, range(10))
         self.mirror()
         self.source.delete_records("orders", 0, 4)
-        for policy, why in (("compact,delete", "may only have expired"), ("compact", "deleted everything below offset 4")):
+        for policy, why in (("compact,delete", "may have expired without a tombstone"), ("compact", "deleted everything below offset 4")):
             self.source.set("orders", "cleanup.policy", policy)
             self.assertIn(why, self.mirror(*REPAIR, expected=EXIT_RUNTIME).stderr)
             self.assert_one_line(EXIT_CANNOT_START, ["orders-0", why], *self.mirror_args(*REPAIR, "--dry-run"))

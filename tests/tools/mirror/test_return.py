@@ -136,7 +136,7 @@ class ReturnedTopicTest(ReturnTestCase):
 
     def test_the_standby_gives_back_what_the_backup_lacks(self):
         self.lose_with_older_backup()
-        self.assert_stops("has come back without offsets .* Mirror them back first")
+        self.assert_stops("is back, but lacks offsets .* Mirror them back first")
         self.mirror_back()
         self.assertEqual(self.values(self.source), self.expected)
         self.assert_resumes()
@@ -166,7 +166,7 @@ class ReturnedTopicTest(ReturnTestCase):
     def test_records_that_only_the_standby_has_are_saved(self):
         self.lose_with_older_backup()
         self.write("n2")
-        self.assert_stops("has come back without", "--start-at", "plain=beginning")
+        self.assert_stops("is back, but lacks", "--start-at", "plain=beginning")
         saved = self.work / self._testMethodName / "uncopied"
         self.mirror("--start-at", "common-end", "--uncopied-dir", saved)
         self.assertEqual(self.values(self.target), self.expected)

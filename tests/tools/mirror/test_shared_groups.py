@@ -11,7 +11,7 @@ from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME,
 from tests.support.refused_groups import RefusedGroupsTestCase
 from tests.support.troubles import COORDINATOR_LOADS
 
-SKIPPED = "another mirror shares topic parcels.*give both the same groups, or exclude the topic from one"
+SKIPPED = "another mirror shares topic parcels.*give both mirrors the same groups, or exclude the topic from one mirror"
 
 
 def status_of(run):
@@ -73,7 +73,7 @@ class SharedGroupsTest(RefusedGroupsTestCase):
         self.reload(second, "second", "app")
         self.wait_for_groups(second, 1, app="synced")
         for run in first, second:
-            run.wait_for_output("no other mirror skips offsets")
+            run.wait_for_output("other mirrors no longer skip the offsets")
             self.wait_for_no_trouble(run)
             self.assertEqual(len(re.findall(SKIPPED, run.stderr)), 1, run)
             self.assertNotIn("audit:", run.stderr)
@@ -104,7 +104,7 @@ class SharedGroupsTest(RefusedGroupsTestCase):
         self.wait_for_groups(deleting, 1)
         for partition in range(2):
             self.source.delete_records("parcels", partition, 3)
-        deleting.wait_for_output("parcels: the target keeps records that the source has deleted: another mirror shares it")
+        deleting.wait_for_output("parcels: the target keeps records that the source has deleted: another mirror shares the topic")
         self.assertEqual([self.target.offset("parcels", partition, EARLIEST) for partition in range(2)], [0, 0])
 
     def test_only_other_groups_hold_deletes_in_a_single_partition(self):
@@ -118,7 +118,7 @@ class SharedGroupsTest(RefusedGroupsTestCase):
         other = self.start_member(*flags, "--group", "app2")
         self.wait_for_groups(other, 0, app2="failed")
         self.source.delete_records("orders", 0, 3)
-        deleting.wait_for_output("orders: the target keeps records that the source has deleted: another mirror shares it")
+        deleting.wait_for_output("orders: the target keeps records that the source has deleted: another mirror shares the topic")
         self.assertEqual(self.target.offset("orders", 0, EARLIEST), 0)
         self.assertEqual(other.terminate(), EXIT_DONE, other)
         wait_until(lambda: self.target.offset("orders", 0, EARLIEST) == 3, lambda: str(deleting), step=0.3)

@@ -84,7 +84,7 @@ class ClaimTest(TwoLeadersTestCase):
         self.source.create("orders")
         self.source.produce("orders", 0, range(5))
         for flags in ("--dry-run",), (), ("--start-at", "orders=beginning"):
-            self.assertIn("another source has claimed it", self.mirror(*flags, expected=EXIT_RUNTIME).stderr)
+            self.assertIn("another source cluster has reserved it", self.mirror(*flags, expected=EXIT_RUNTIME).stderr)
         self.assertEqual((first.terminate(), self.target.offset("orders", 0)), (EXIT_DONE, 0))
 
         self.mirror()
@@ -98,7 +98,7 @@ class ClaimTest(TwoLeadersTestCase):
             return response
 
         self.on_claim(overwrite)
-        self.assertIn("another source has claimed it", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertIn("another source cluster has reserved it", self.mirror(expected=EXIT_RUNTIME).stderr)
         self.assertEqual(self.target.offset("orders", 0), 0)
 
     def test_records_wait_until_the_claim_is_stored(self):
@@ -119,5 +119,5 @@ class ClaimTest(TwoLeadersTestCase):
 
     def test_an_empty_topic_does_not_wait_for_ever(self):
         self.on_claim(lambda _: self.refusal(COORDINATOR_NOT_AVAILABLE))
-        self.assertIn("copied without a claim", self.mirror().stderr)
+        self.assertIn("copied without reserving them", self.mirror().stderr)
         self.assertEqual(self.target.offset("orders", 0), 5)

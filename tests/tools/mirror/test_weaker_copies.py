@@ -15,7 +15,8 @@ class WeakerCopiesTest(TwoLeadersTestCase):
 
         for expected in ["prices", "stock"], []:
             run = self.mirror("--start-at", "end", "--start-at", "named=end", "--start-at", "whole=beginning")
-            self.assertEqual(re.findall(r"topic (\w+) is compacted, and a late start .* --start-at \1=beginning", run.stderr), expected, str(run))
+            warned = re.findall(r"topic (\w+) is compacted, and starting after its beginning .* --start-at \1=beginning", run.stderr)
+            self.assertEqual(warned, expected, str(run))
 
         self.target.delete("prices")
         self.mirror("--start-at", "end", "--start-at", "prices=beginning")

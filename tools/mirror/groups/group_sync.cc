@@ -189,7 +189,7 @@ bool GroupSync::NoteSkipped(const FetchedOffsetsOfGroup& group) {
   if (!std::exchange(mirrored.is_skipped_elsewhere, true)) mirrored.since = std::chrono::system_clock::now();
   mirrored.state = GroupState::kFailed;
   mirrored.reason = absl::StrCat("another mirror shares topic ", *topic, ", and does not copy this group's offsets; ",
-                                 "give both the same groups, or exclude the topic from one");
+                                 "give both mirrors the same groups, or exclude the topic from one mirror");
   mirrored.topics.insert(*topic);
   if (!std::exchange(has_skipped_, true))
     notice_({.severity = NoticeSeverity::kWarning,
@@ -203,19 +203,20 @@ void GroupSync::ReviewSkipped() {
     return each.second.is_skipped_elsewhere && !progress_.contains(each.first);
   });
   has_skipped_ = std::ranges::any_of(groups_, [](const auto& each) { return each.second.is_skipped_elsewhere; });
-  if (!has_skipped_) notice_({.text = "no other mirror skips offsets of this one's groups now", .ends_trouble = true});
+  if (!has_skipped_)
+    notice_(
+        {.text = "other mirrors no longer skip the offsets of this mirror's consumer groups", .ends_trouble = true});
 }
 
 void GroupSync::SetStateByTarget(const std::string& group) {
   if (target_.HasMembers(group))
     return SetState(group, GroupState::kActiveAtTarget,
-                    "it reads at the target now, and commits its own offsets there");
+                    "the group has consumers at the target now, and commits its own offsets there");
   if (const std::optional<std::string> topic = target_.FindTopicAhead(group))
-    return SetState(
-        group, GroupState::kAhead,
-        absl::StrCat("it is ahead at the target, and would skip records of ", *topic,
-                     ". It may have moved, or the source's offsets may have been reset or restored; only if "
-                     "those are right, delete its offsets at the target"));
+    return SetState(group, GroupState::kAhead,
+                    absl::StrCat("it is ahead at the target, and would skip records of ", *topic,
+                                 ". Its consumers may have moved, or the source's offsets may have been reset or "
+                                 "restored; only if the source's offsets are right, delete its offsets at the target"));
   SetState(group, GroupState::kSynced);
 }
 

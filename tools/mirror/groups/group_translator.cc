@@ -185,7 +185,7 @@ asio::awaitable<absl::Status> GroupTranslator::Search(const std::string& group, 
     partition = find_running();
     if (partition == nullptr) co_return absl::OkStatus();
     if (partition->offsets.generation() != generation)
-      co_return absl::UnavailableError("its copy has continued at another offset");
+      co_return absl::UnavailableError("copying of the partition has resumed at another offset");
     SLIP_DEBUG("decision", "group ", group, ", ", offset.name.ToString(), ": offset ", source.value, " becomes ",
                place.target.value, ", because the records show that it lies between that and ", place.highest.value);
   }

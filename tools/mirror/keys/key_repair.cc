@@ -78,7 +78,8 @@ class KeyRepair::Removal final : public StaleKeys::Sink {
   asio::awaitable<absl::Status> Begin() {
     SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await repair_.keys_.target().ReplicatedEndOf(target_));
     if (end != writer_.end())
-      co_return absl::UnavailableError("the target has got records meanwhile; does another mirror copy this topic?");
+      co_return absl::UnavailableError(
+          "the target received new records during the repair; does another mirror copy this topic?");
     SLIP_CO_RETURN_IF_ERROR(repair_.CheckHeld(name_));
     MirroredPartition& partition = *repair_.partitions_.at(name_);
     CopyControl& control = repair_.control_;
@@ -87,8 +88,8 @@ class KeyRepair::Removal final : public StaleKeys::Sink {
     SLIP_CO_RETURN_IF_ERROR(co_await repair_.WaitWhileHeld(name_, is_noted));
     if (control.checkpoints().FindStored(partition) == nullptr)
       co_return absl::FailedPreconditionError(
-          "the target does not take the mirror's checkpoints; allow its user to READ the topic, and groups that begin "
-          "with slipstream-mirror-");
+          "the target refuses the mirror's checkpoints; allow the mirror's user to READ the topic, and groups that "
+          "begin with slipstream-mirror-");
     writer_.Begin(producer);
     co_return absl::OkStatus();
   }
@@ -188,7 +189,7 @@ asio::awaitable<absl::Status> KeyRepair::Repair(TopicPartition name) {
   SLIP_CO_RETURN_IF_ERROR(co_await directions_.Prove(name.topic, target.topic));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset known_from, co_await directions_.KnownToSourceFrom(name, target));
   if (!partitions_.contains(name) || !partitions_.at(name)->caught_up() || control_.pump().is_drained())
-    co_return absl::AbortedError("it is not copied now");
+    co_return absl::AbortedError("the partition is not being copied, or has not caught up");
   // A held partition is not forgotten. So this is valid whenever CheckHeld has succeeded.
   MirroredPartition& partition = *partitions_.at(name);
   const Timestamp whole_at = partition.has_everything() ? SystemClock().WallTime() : Timestamp{};

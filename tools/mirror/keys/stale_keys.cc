@@ -55,10 +55,11 @@ StaleKeys::StaleKeys(TaskGroup& owner, const MirrorConfig& config, const MirrorC
       target_(tasks_, config.target.client, clusters.target(), "target") {}
 
 asio::awaitable<absl::Status> StaleKeys::CheckTopics(TopicPartition source, TopicPartition target) {
-  SLIP_CO_RETURN_IF_ERROR(co_await CheckOnlyCompacted(source_admin_, "source", source.topic,
-                                                      "so a key that it lacks may only have expired"));
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckOnlyCompacted(
+      source_admin_, "source", source.topic, "so a key that the source lacks may have expired without a tombstone"));
   // A next mirror must find the last tombstone, and retention would remove that too.
-  co_return co_await CheckOnlyCompacted(target_admin_, "target", target.topic, "but a repair needs compact alone");
+  co_return co_await CheckOnlyCompacted(target_admin_, "target", target.topic,
+                                        "but repairing keys needs cleanup.policy=compact without delete");
 }
 
 asio::awaitable<absl::Status> StaleKeys::CheckSourceHasAll(const Copy& copy) {
@@ -69,7 +70,7 @@ asio::awaitable<absl::Status> StaleKeys::CheckSourceHasAll(const Copy& copy) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_.EndOf(copy.source, copy.copied_to));
   if (end < copy.copied_to)
     co_return absl::FailedPreconditionError(absl::StrCat("the source ends at offset ", end.value,
-                                                         ", but was copied to ", copy.copied_to.value,
+                                                         ", but was copied up to offset ", copy.copied_to.value,
                                                          ", so it has lost records"));
   co_return absl::OkStatus();
 }

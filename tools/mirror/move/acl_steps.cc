@@ -190,7 +190,8 @@ void AddAclSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   others.erase(unsafe, others.end());
 
   if (!fences.empty()) {
-    steps.push_back(DescribeLackingAcls(fences, facts.target, "add those that are no fence for the cut-over"));
+    steps.push_back(DescribeLackingAcls(fences, facts.target,
+                                        "add them, except for ACLs that only block producers during the cut-over"));
     steps.back().is_manual = true;
   }
   if (!others.empty()) steps.push_back(DescribeLackingAcls(others, facts.target, "add them once copying has ended"));

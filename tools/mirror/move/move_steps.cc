@@ -31,7 +31,8 @@ void AddLateStartStep(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   if (step.topics.empty()) return;
 
   step.text = absl::StrCat(
-      NameTopicsInReport(step.topics), ": compacted, and a late start leaves out valid keys; ", "if you need them, ",
+      NameTopicsInReport(step.topics),
+      ": compacted, and copying did not start at the beginning, which leaves out valid keys; ", "if you need them, ",
       step.commands.empty() ? "" : "stop the mirror, delete the copy unless others wrote to it, and ",
       "start the mirror with --start-at ", step.topics.front(), "=beginning",
       step.topics.size() > 1 ? " and the same for each other topic" : "");
@@ -102,9 +103,10 @@ void AddReturningStep(const MoveFacts& facts, std::vector<MoveStep>& steps) {
   }
   if (step.groups.empty()) return;
 
-  step.text = absl::StrCat(DescribeRepeats(step.groups, repeated),
-                           ", since no mirror carries offsets back to the target's own topics; advance the offsets ",
-                           "only if no consumer at the target still needs those records");
+  step.text =
+      absl::StrCat(DescribeRepeats(step.groups, repeated),
+                   ", since no mirror copies group offsets back to the target's own topics; advance the offsets ",
+                   "only if no consumer at the target still needs those records");
   steps.push_back(std::move(step));
 }
 

@@ -40,7 +40,7 @@ std::string HowToAllow(const Endpoint& broker, const SecurityConfig& security,
   for (size_t i = 0; i < std::min(names.size(), kTopicsListedMax); ++i)
     absl::StrAppend(&command, " ", resources.flag, " ", InShellQuotes(names[i]));
   if (names.size() > kTopicsListedMax) absl::StrAppend(&command, " ...");
-  if (principal == "SUBJECT") absl::StrAppend(&command, ", where SUBJECT is that of this client's certificate");
+  if (principal == "SUBJECT") absl::StrAppend(&command, ", where SUBJECT is the subject of this client's certificate");
   return command;
 }
 

@@ -43,7 +43,7 @@ constexpr NeededRequest kNeededRequests[] = {
     {ClusterUse::kMirrorTarget, ApiKey::kOffsetCommit, 2, "0.9", Health::kWarning,
      "mirror cannot store its checkpoints or the offsets of consumer groups here"},
     {ClusterUse::kMirrorTarget, ApiKey::kJoinGroup, 2, "0.11", Health::kWarning,
-     "several mirrors cannot share the copying to here"},
+     "several mirrors cannot share the work of copying to this cluster"},
     {ClusterUse::kMirrorTarget, ApiKey::kCreateAcls, 1, "2.0", Health::kOk, "mirror cannot create ACLs here"},
     // Only controllers have the request that a broker registers with. This one came with the same release.
     {ClusterUse::kAny, ApiKey::kFetch, 17, "3.9", Health::kOk, "join and link cannot become brokers of this cluster"},

@@ -79,11 +79,12 @@ void PlanOwnerOf(const MovedTopic& topic, PlanLines& lines) {
     lines.Add(topic.target,
               {.health = Health::kFailed, .what = "a partition will stop", .example = std::string(question.message())});
   } else if (!gap.ok()) {
-    lines.Add(topic.target,
-              {.what = "a partition will stop at a gap",
-               .example = absl::StrCat(gap.message(), "; --on-gap '", topic.source, "=continue' passes it")});
+    lines.Add(topic.target, {.what = "a partition will stop at a gap",
+                             .example = absl::StrCat(gap.message(), "; --on-gap '", topic.source,
+                                                     "=continue' skips the missing records")});
   } else if (!unknown.ok()) {
-    lines.Add(topic.target, {.what = "not known where the copy continues", .example = std::string(unknown.message())});
+    lines.Add(topic.target, {.what = "the offset at which copying would resume is unknown",
+                             .example = std::string(unknown.message())});
   } else if (owner == Ownership::kMerged) {
     lines.Add(topic.target, {.what = "the mirror will append to records that may be somebody else's"});
   } else if (MayWriteRecords(owner) && topic.has_records_at_target()) {
@@ -99,8 +100,8 @@ void PlanPartitionsOf(const MovedTopic& topic, PlanLines& lines) {
   if (there > here)
     lines.Add(topic.target, {.what = "the target has more partitions",
                              .example = counts,
-                             .remedy = "Producers that move there will write keys to other partitions: copy to a "
-                                       "topic with the source's number"});
+                             .remedy = "Producers that move there will write keys to other partitions: copy to a topic "
+                                       "with the source's partition count"});
   else if (topic.refused_partitions)
     lines.Add(topic.target,
               {.health = IsRetriable(topic.refused_partitions->error) ? Health::kWarning : Health::kFailed,
@@ -128,7 +129,7 @@ void PlanSettingsOf(const MovedTopic& topic, const MirrorConfig& config, PlanLin
   for (const auto& [name, value] : less.value_or(CopiedSettings()))
     lines.Add(topic.target,
               {.health = config.copy_settings || topic.is_missing() ? Health::kFailed : Health::kWarning,
-               .what = absl::StrCat("the copy will keep less than its source, by ", name),
+               .what = absl::StrCat("the target will retain less data than the source, because of ", name),
                .example = absl::StrCat(value.value_or(""), " instead of ", ValueIn(topic.source_settings, name)),
                .remedy = "Have the target allow it, or accept a value with --topic-config"});
   if (ValueIn(topic.target_settings, "message.timestamp.type") == "LogAppendTime")
@@ -155,10 +156,10 @@ void PlanRecordSizeOf(const MovedTopic& topic, const MirrorConfig& config, PlanL
   else if (config.limits.produce_bytes < kProduceBytesMax && sample.record_bytes_max > config.limits.produce_bytes)
     lines.Add(topic.target, {.what = "the source has records that are larger than max.request.size",
                              .example = absl::StrCat(sample.record_bytes_max, " bytes"),
-                             .remedy = "They are sent all the same, and the target may close the connection"});
+                             .remedy = "The mirror still sends them, and the target may close the connection"});
   else if (allowed > taken)
     lines.Add(topic.target,
-              {.what = "the source allows larger records than the target, and one would stop its partition",
+              {.what = "the source allows larger records than the target, and such a record would stop its partition",
                .example = absl::StrCat(allowed, " bytes; ", limit),
                .remedy = remedy});
 }
@@ -174,7 +175,7 @@ std::optional<std::pair<std::string, std::string>> WhyOffsetsDiffer(const MovedT
                                         [](const SurveyedPartition& each) { return each.name.partition; });
     const Offset there = copy == topic.at_target.end() ? Offset{0} : copy->end;
     if (partition.is_known() && there >= Offset{0} && partition.start != there)
-      return std::pair<std::string, std::string>("the logs begin at other offsets",
+      return std::pair<std::string, std::string>("the source and target logs begin at different offsets",
                                                  absl::StrCat("partition ", partition.name.partition, " at ",
                                                               partition.start.value, ", its copy at ", there.value));
   }
@@ -197,8 +198,9 @@ void PlanPurgesOf(const MovedTopic& topic, const MirrorConfig& config, PlanLines
     lines.Add(topic.source, {.what = "Kafka Streams deletes the records that it has read, and the copy would keep them",
                              .remedy = "Add --follow-deletes '.*-repartition'"});
   else if (keeps_all && std::ranges::any_of(topic.at_source, has_lost_start))
-    lines.Add(topic.source, {.what = "records were deleted without a retention, and the copy would keep such records",
-                             .remedy = "If an application purges them, name the topics with --follow-deletes"});
+    lines.Add(topic.source,
+              {.what = "the source deleted records despite unlimited retention, and the target would keep such records",
+               .remedy = "If an application purges them, name the topics with --follow-deletes"});
 }
 
 }  // namespace
@@ -216,8 +218,8 @@ void PlanCopies(const std::vector<MovedTopic>& topics, const MirrorConfig& confi
   }
   if (!has_copies) return;
   copies.Report("copies", "", report);
-  partitions.Report("partitions", "all copies will have the source's number", report);
-  settings.Report("topic settings", "the target takes all that are copied", report);
+  partitions.Report("partitions", "all target topics will have the source's partition count", report);
+  settings.Report("topic settings", "the target accepts all copied settings", report);
   sizes.Report("record size", "the target takes records as large as the source does", report);
 }
 
@@ -229,12 +231,14 @@ void PlanOffsets(const std::vector<MovedTopic>& topics, const MirrorConfig& conf
     if (topic.has_records_at_target()) continue;  // its first records may have left the source since
     has_new_copies = true;
     if (const auto why = WhyOffsetsDiffer(topic, config))
-      offsets.Add(topic.source,
-                  {.what = absl::StrCat("offsets will differ, because ", why->first),
-                   .example = why->second,
-                   .remedy = "Convert those that are kept outside Kafka with `mirror translate`, or use --mode link"});
+      offsets.Add(
+          topic.source,
+          {.what = absl::StrCat("offsets will differ, because ", why->first),
+           .example = why->second,
+           .remedy = "Convert offsets that are kept outside Kafka with `mirror translate`, or use --mode link"});
   }
-  if (has_new_copies) offsets.Report("offsets", "the records that were read will have the same in new copies", report);
+  if (has_new_copies)
+    offsets.Report("offsets", "the sampled records will keep their offsets in new target topics", report);
   purges.Report("purges", "", report);
 }
 

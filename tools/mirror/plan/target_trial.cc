@@ -188,7 +188,7 @@ class TargetTrial {
         }
       }
       if (tries.empty()) co_return absl::OkStatus();
-      for (const std::string& key : asked) refusals[key] = "the target does not respond to it";
+      for (const std::string& key : asked) refusals[key] = "the target's response has no result for it";
       const auto ask = [&](const std::vector<CreatableTopic>& some) -> asio::awaitable<absl::Status> {
         SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(some, /*only_check=*/true));
         for (const CreatableTopicResult& result : results) {

@@ -87,7 +87,8 @@ asio::awaitable<bool> CheckpointKeeper::YieldToOtherMirrors() {
     if (id == noted.checkpoint->producer.producer_id || id == noted.replaced_producer_id) continue;
     noted.awaits_first_checkpoint = false;  // or it would jump, and fence the other mirror
     noted.checkpoint = std::nullopt;
-    owner_.LookForPosition(noted.partition, {.why = absl::AbortedError("another mirror has begun the copy")});
+    owner_.LookForPosition(noted.partition,
+                           {.why = absl::AbortedError("another mirror has started copying this partition")});
   }
   co_return true;
 }

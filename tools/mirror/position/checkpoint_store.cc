@@ -39,7 +39,7 @@ void CheckpointStore::Refuse(const absl::Status& why) {
   if (std::exchange(is_refused_, true) || absl::IsUnimplemented(why)) return;
   notice_({.severity = NoticeSeverity::kWarning,
            .text = absl::StrCat("the mirror cannot store its checkpoints in the target, so each start has to compare ",
-                                "records, and asks where that is not clear: ", why.message(),
+                                "records, and stops a partition if the result is ambiguous: ", why.message(),
                                 "; allow its user to READ group ", GroupId(), " there")});
 }
 

@@ -203,7 +203,7 @@ asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& pa
                                   ". The target keeps them, and so does ",
                                   (apart->log_dir / partition.target.ToString()).string()),
              .partitions = {name},
-             .cause = "unproven records are kept"});
+             .cause = "possibly uncopied records are kept"});
     if (range.start == range.end) co_return absl::OkStatus();
   }
   const absl::StatusOr<KeptRecords> kept = co_await Keep(name, range);
@@ -214,7 +214,8 @@ asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& pa
                                 " never copied, ", DescribeUncopied(position), "; the target keeps them, and so does ",
                                 (kept->log_dir / partition.target.ToString()).string()),
            .partitions = {name},
-           .cause = position.lost_commits.empty() ? "uncopied records are kept" : "lost commits are kept"});
+           .cause = position.lost_commits.empty() ? "uncopied records are kept"
+                                                  : "transactions that only the target has committed are kept"});
   if (!reported_.insert(kept->log_dir.string()).second) co_return absl::OkStatus();
   const std::map<BrokerId, Endpoint>& brokers = clusters_.source().brokers;
   const bool has_login = config_.source.client.security.protocol != SecurityProtocol::kPlaintext;

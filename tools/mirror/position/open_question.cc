@@ -32,7 +32,7 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
       return absl::StrCat("something else has written to the target's ", target.ToString(),
                           " since its records were copied up to offset ", next, " of the source");
     case OpenQuestion::kTargetLacksRecords:
-      return absl::StrCat("the target's ", target.ToString(), " has lost records before others that were copied: ",
+      return absl::StrCat("the target's ", target.ToString(), " has lost records, but still has later copied records: ",
                           "its topic was created again, or a replica without them became the leader");
     case OpenQuestion::kAhead: break;  // see DescribeAhead
   }
@@ -42,7 +42,7 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
 // After a failover. No advice to delete anything: these records may be nowhere else.
 std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
   if (position.has_returned)
-    return absl::StrCat("the source's topic has come back without offsets ", position.ahead_from.value, " to ",
+    return absl::StrCat("the source's topic is back, but lacks offsets ", position.ahead_from.value, " to ",
                         position.target_end.value - 1, " of the target's ", target.ToString(),
                         ". Mirror them back first, with source and target exchanged; if producers have written to the ",
                         "source since, --start-at common-end saves them in files for `produce`, and resumes");

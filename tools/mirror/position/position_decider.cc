@@ -144,7 +144,7 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
              .text = absl::StrCat(partition.source.ToString(), " is copied from offset ", position.source_next.value,
                                   " on, as --start-at says"),
              .partitions = {partition.source},
-             .cause = "--start-at is followed"});
+             .cause = "--start-at sets the first offset"});
   if (position.producer.producer_id < 0 && position.target_end > Offset{0})  // its records have expired
     SLIP_CO_RETURN_IF_ERROR(co_await checkpoints_.RenewProducerIdFor(partition));
   co_return position;
@@ -273,7 +273,7 @@ absl::Status PositionDecider::GatherKnown(PositionSearch search, const PositionC
     notice_({.text = absl::StrCat(evidence.source.ToString(),
                                   ": the last copied record cannot be compared with the source's, ",
                                   "so nothing proves that the topic is still the same; copying resumes")});
-  if (!search.is_newest()) return absl::UnavailableError("another search has begun");
+  if (!search.is_newest()) return absl::UnavailableError("a newer search for the offset to resume from has started");
   if (!choice.follows_checkpoint) checkpoints_.Discard(searched.partition);
   evidence.question = searched.question;
   evidence.lost_from = searched.lost_from;

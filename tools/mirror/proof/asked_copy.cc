@@ -65,7 +65,8 @@ ExpectedCopy ExpectedCopyOf(const MirrorCheckpoint& checkpoint, const std::strin
     copy.start_excuse = checkpoint.chosen != ChosenPlace::kNone
                             ? "--start-at"
                             : "an earlier leader had deleted them, or an earlier release had --start-at";
-  if (checkpoint.chosen == ChosenPlace::kResume) copy.hole_excuse = "--start-at has resumed it after it had diverged";
+  if (checkpoint.chosen == ChosenPlace::kResume)
+    copy.hole_excuse = "--start-at resumed the partition after it had diverged";
   if (config.PassesGaps(topic))
     copy.gap_excuse = config.purged.Matches(topic).value_or(false) ? "--follow-deletes" : "--on-gap continue";
   return copy;

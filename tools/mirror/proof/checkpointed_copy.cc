@@ -199,7 +199,7 @@ class CheckpointedCopy final : public AuditedCopy {
     // Otherwise a copy would pass for one without checkpoints.
     if (IsRetriable(checkpoints)) facts_.topics_listed = Annotate(checkpoints, "reading the mirror's checkpoints");
     if (IsRetriable(origins.status()))
-      facts_.topics_listed.Update(Annotate(origins.status(), "reading the origins of topics"));
+      facts_.topics_listed.Update(Annotate(origins.status(), "reading from which clusters the topics were copied"));
     const bool lacks_notes = !facts_.topics_listed.ok();
     if (origins.ok()) origins_ = *std::move(origins);
 
@@ -214,7 +214,8 @@ class CheckpointedCopy final : public AuditedCopy {
     copies_.clear();
     for (auto& [name, topic] : topics) {
       if (returning.contains(name)) topic.excuse = kCameFromTarget;
-      if (of_others.contains(name)) topic.excuse = "another user has copied it, and the source forbids it to this one";
+      if (of_others.contains(name))
+        topic.excuse = "another user has copied it, and the source denies this user access to it";
       if (topic.excuse.empty()) copies_[name] = topic.copy_name;
       TakeCheckpoints(topic);
       facts_.topics.push_back(std::move(topic));

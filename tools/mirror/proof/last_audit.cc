@@ -83,7 +83,7 @@ asio::awaitable<void> LastAudit::Run(std::function<bool()> records_are_done) {
 absl::Status LastAudit::Conclude() {
   if (report_) return parts_.audit.Conclude(*report_);
   const std::string why =
-      unavailable_.ok() ? "a trouble has ended the run before its audit; run it again"  // it may be over by now
+      unavailable_.ok() ? "a problem ended the run before the copy was checked; run it again"  // it may be over by now
                         : absl::StrCat("the offsets of consumer groups stay unavailable: ", unavailable_.message(),
                                        "; run it again when the brokers respond");
   return WithTrouble(absl::FailedPreconditionError(why), TroubleKind::kUnproven);

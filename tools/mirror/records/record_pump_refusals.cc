@@ -17,8 +17,9 @@ constexpr size_t kJoinedBytesLast = 64 << 10;  // if the target refuses even tha
 }  // namespace
 
 void RecordPump::OnRequestsTooLarge() {
-  const std::string why = absl::StrCat("the target closes connections at large requests, so the mirror sends at most ",
-                                       sender_.request_bytes_max(), " bytes; max.request.size avoids these tries");
+  const std::string why =
+      absl::StrCat("the target closes the connection on large requests, so the mirror sends at most ",
+                   sender_.request_bytes_max(), " bytes; set max.request.size to avoid these retries");
   notice_({.kind = NoticeKind::kLeader, .text = why});
   for (auto& [name, flow] : flows_)  // their batches were made for larger requests
     if (!flow.IsAllConfirmed()) owner_.LookForPosition(flow.partition, {.why = absl::ResourceExhaustedError(why)});

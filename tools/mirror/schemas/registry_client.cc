@@ -141,7 +141,7 @@ absl::StatusOr<std::string> RegistryClient::Call(const char* method, const std::
   const std::string message = access_.login.Quote(ParseTextMember(response->body, "message").value_or(""));
   std::string what = absl::StrCat("status ", response->status, message.empty() ? "" : ", ", message);
   if (code == absl::StatusCode::kUnauthenticated)
-    absl::StrAppend(&what, "; check ", kRegistryUserInfo, " or ", kRegistryToken, " in the file of this side");
+    absl::StrAppend(&what, "; check ", kRegistryUserInfo, " or ", kRegistryToken, " in this cluster's properties file");
   return Blame(code, what);
 }
 

@@ -123,8 +123,10 @@ absl::StatusOr<bool> SchemaPass::AreSame(const Schema& original, const Schema& c
   auto texts = std::make_tuple(SchemaId{ContextOfSubject(subject), id}, original.text, copy.text);
   if (registries_.matched_texts.contains(texts)) return true;
   if (registries_.at_target.aliases.contains(subject) && !redirected_.contains(subject)) {
-    Note(subject, SubjectState::kUnknown,
-         absl::StrCat("id ", id, " has another text at the target, where an alias prevents its look-up"));
+    Note(
+        subject, SubjectState::kUnknown,
+        absl::StrCat("id ", id,
+                     " has different schema text at the target, where a subject alias prevents looking the schema up"));
     return true;
   }
 

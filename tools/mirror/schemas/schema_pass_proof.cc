@@ -29,8 +29,9 @@ absl::Status SchemaPass::Prove(const SchemaSamples& samples) {
 
   if (std::ranges::any_of(samples, [](const auto& sample) { return !sample.first.guid.empty(); })) CompareGuids();
   if (source_versions().empty() && findings_.empty())
-    result_.steps.push_back(SchemasNotChecked(absl::StrCat(
-        registries_.source.url, " lists none; check that it is the source's registry, and this login's permissions")));
+    result_.steps.push_back(SchemasNotChecked(
+        absl::StrCat(registries_.source.url,
+                     " lists no schemas; check that it is the source's registry, and this login's permissions")));
 
   absl::Status asked = AddStepsToRemoveVersions();
   asked.Update(AddStepForGlobalSettings());
@@ -109,7 +110,7 @@ absl::Status SchemaPass::AddStepsToRemoveVersions() {
   SLIP_RETURN_IF_ERROR(
       add({.cause = "registry-extra-versions",
            .text = "only the target's schema registry has these versions: the source has erased them, or somebody has "
-                   "registered them at the target. Delete the erased ones softly, so that their records still decode",
+                   "registered them at the target. Soft-delete the erased versions, so that their records still decode",
            .is_manual = true},
           plan_.surplus, /*erases=*/false));
   return add({.cause = "registry-reused-versions",

@@ -324,8 +324,8 @@ absl::StatusOr<std::string> ParseRegistryUrl(absl::string_view text) {
   if (text.empty()) return "";
   // A table adds the value to an error, unless that begins with a quote.
   if (absl::StrContains(text, '@'))
-    return absl::InvalidArgumentError(absl::StrCat("'USER:PASSWORD@' does not belong into the URL; write it as ",
-                                                   kRegistryUserInfo, " into the file of this side"));
+    return absl::InvalidArgumentError(absl::StrCat("'USER:PASSWORD@' does not belong in the URL; write it as ",
+                                                   kRegistryUserInfo, " in this cluster's properties file"));
 
   while (absl::EndsWith(text, "/")) text.remove_suffix(1);
   const auto is_plain = [](char c) { return absl::ascii_isgraph(c) && !absl::StrContains(",?#", c); };

@@ -34,9 +34,9 @@ constexpr std::array<Explained, 23> kExplained = {{
     {"config.property.filter.class", "DefaultConfigPropertyFilter", "select settings of topics with this class",
      "selects them by config.properties.exclude; remove this line, and write the names there"},
     {"refresh.topics.enabled", "true", "copy only topics that are there at the start",
-     "also copies later ones; remove this line, and use plain names in topics to copy no others"},
+     "also copies topics that are created later; remove this line, and use plain names in topics to copy no others"},
     {"refresh.groups.enabled", "true", "copy the offsets only of groups that are there at the start",
-     "also copies those of later ones; remove this line, and use plain names in groups to copy no others"},
+     "also copies the offsets of new groups; remove this line, and use plain names in groups to copy no others"},
     {"transforms", "", "change the records", kAsTheyAre},
     {"consumer.interceptor.classes", "", "change the records with these classes", kAsTheyAre},
     {"producer.interceptor.classes", "", "change the records with these classes", kAsTheyAre},
@@ -116,7 +116,7 @@ UnsupportedSetting ExplainUnsupported(absl::string_view key, absl::string_view v
   const std::string no_effect = absl::StrCat(key, " has no effect");
   const std::string nearest = NearestWord(name, known), meant = MeantName(name, known);
   if (key == nearest && !flows.empty())
-    return {absl::StrCat(no_effect, " without a flow in front; write ", flows.front(), ".", key)};
+    return {absl::StrCat(no_effect, " without a SOURCE->TARGET prefix; write ", flows.front(), ".", key)};
   if (found != kExplained.end() || name == nearest) return listed;
   const std::string advice = meant.empty() ? "" : absl::StrCat(", did you mean ", meant, "?");
   if (nearest == "log.level") return {no_effect + advice};  // such as librdkafka's log_level; the copy is the same

@@ -236,7 +236,7 @@ class FlowReader {
     std::vector<std::string> listed;
     std::set<absl::string_view> remarks = {""};  // each is said once
     for (const PropertyLine& setting : unused) {
-      UnsupportedSetting unsupported{.text = "this line has no meaning"};
+      UnsupportedSetting unsupported{.text = "this line is not a known setting"};
       if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
         unsupported.text = absl::StrCat(setting.key, " has no effect: 'clusters' has no ", unknown);
       else if (brokers.contains(setting.key))
@@ -536,7 +536,7 @@ class FlowReader {
     StartAt start{.name = "", .place = StartPlace::kEnd};
     if (absl::ConsumePrefix(&reset, "by_duration:")) {
       const std::optional<std::chrono::milliseconds> age = ParseIsoDuration(reset);
-      if (!age) return Wrong(&flow, kReset, absl::StrCat("'", reset, "' is no duration, such as P7D or PT12H"));
+      if (!age) return Wrong(&flow, kReset, absl::StrCat("'", reset, "' is not a duration such as P7D or PT12H"));
       start.place = StartPlace::kTime;
       start.value = absl::ToUnixMillis(absl::Now()) - age->count();
     } else if (!absl::EqualsIgnoreCase(reset, "latest")) {

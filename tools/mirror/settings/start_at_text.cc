@@ -40,7 +40,7 @@ absl::StatusOr<StartAt> ParseStartAt(absl::string_view text) {
   }
   if (absl::SimpleAtoi(text, &start.value)) {
     start.place = StartPlace::kOffset;
-    if (start.value < 0) return absl::InvalidArgumentError(absl::StrCat("'", text, "' is no offset"));
+    if (start.value < 0) return absl::InvalidArgumentError(absl::StrCat("'", text, "' is not an offset"));
     if (!ParsePartitionDirectoryName(start.name).ok())
       return absl::InvalidArgumentError(
           absl::StrCat("'", text, "' is an offset, which needs its partition, such as orders-3=", text));

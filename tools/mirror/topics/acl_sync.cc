@@ -134,7 +134,7 @@ asio::awaitable<absl::StatusOr<std::string>> GuardFirstAcls(Admin& target,
   missing = std::move(others);
   co_return absl::StrCat("the first ACLs of a topic are not copied: ", NameSomeAcls(first), "; the target has ",
                          "allow.everyone.if.no.acl.found=true, so they would lock out its producers and this mirror; ",
-                         "give those their ACLs there first");
+                         "first create ACLs for those clients at the target");
 }
 
 }  // namespace
@@ -227,12 +227,12 @@ std::vector<FollowNotice> ExplainLeftAcls(const std::vector<DescribeAclsResource
   add(writers, NoticeSeverity::kInfo, "permissions to write are not copied",
       "grant them at the target before producers move");
   add(fences, NoticeSeverity::kWarning, "rules that deny writing are not copied",
-      "add those at the target that are no fence for the cut-over");
+      "add them at the target, except for ACLs that only block producers during the cut-over");
   add(copied_fences, NoticeSeverity::kWarning, "the target denies writing as the source does",
       "remove these ACLs there before producers move");
   add(revoked, NoticeSeverity::kWarning, "the target keeps ACLs that the source has revoked", "remove them there too");
   add(further, NoticeSeverity::kInfo, "the target keeps ACLs that the source lacks",
-      "remove those that the source has revoked");
+      "remove the ACLs that the source has revoked");
   return notices;
 }
 

@@ -156,7 +156,7 @@ asio::awaitable<std::map<std::string, absl::Status>> CopyDirections::ClaimFirst(
     if (!result.ok() && !IsWithoutGroups(result))
       failed[to] = result;
     else if (!planned.contains(to) || is_overwritten)
-      failed[to] = absl::AbortedError("another source has just claimed it");
+      failed[to] = absl::AbortedError("a mirror from another source cluster has just reserved the topic");
     else
       Of(claim.from, to).note = planned.at(to);
   }
@@ -218,9 +218,10 @@ asio::awaitable<absl::Status> CopyDirections::Prove(std::string from, std::strin
           "the topic has older records that may be somebody else's; if they may be deleted, start once with "
           "--confirm-direction TOPIC");
     if (Counts(copy)) co_return absl::OkStatus();
-    if (copy.opposite) co_return UnprovenDirection("a mirror has stored that the source has the copy of this topic");
+    if (copy.opposite)
+      co_return UnprovenDirection("a mirror has recorded that this topic is copied in the opposite direction");
     if (copy.lacks_checkpoints || copy.is_shown || copy.is_settled)
-      co_return UnprovenDirection("no mirror has stored that the target has the copy of this topic");
+      co_return UnprovenDirection("no mirror has recorded that this topic is copied from the source to the target");
     SLIP_CO_ASSIGN_OR_RETURN(const bool is_shown, co_await AreCheckpointsProof(from, to));
     (is_shown ? Of(from, to).is_shown : Of(from, to).lacks_checkpoints) = true;
   }

@@ -31,8 +31,8 @@ CopiedBy WhoHasCopied(const NotesByTopic& notes, const std::string& copy, const 
 
 std::string DescribeOthersCopies(const std::vector<std::string>& topics) {
   return absl::StrCat(
-      "left out, because the source forbids them and their copies may be another user's: ", ListSomeNames(topics),
-      ". Allow this client to DESCRIBE those that are yours; exclude the others");
+      "topics left out, because the source denies access to them and another user may have copied them: ",
+      ListSomeNames(topics), ". Allow this client to DESCRIBE the topics that are yours; exclude the others");
 }
 
 }  // namespace slipstream

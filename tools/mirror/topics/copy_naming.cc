@@ -10,7 +10,7 @@
 namespace slipstream {
 namespace {
 
-constexpr char kHowToRename[] = "; change the rules for names, or leave the topic out";
+constexpr char kHowToRename[] = "; change the rules for topic names, or leave the topic out";
 
 // Returns a topic of the target that the mirror would write under these names only; "": there is none.
 std::string FindCopyNamed(const CopyNames& names, const ClusterMetadata& source, const ClusterMetadata& target,

@@ -58,9 +58,9 @@ asio::awaitable<void> NewCopyWarnings::CheckLateStart(MirroredTopics empty) {
   for (const auto& [topic, settings] : described) {
     if (!settings.ok() || !IsCompacting(ReadSettings(*settings)[kCleanupPolicy].value.value_or(""))) continue;
     notice_({.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat("topic ", topic, " is compacted, and a late start leaves out older keys that are ",
-                                  "still valid. To get them, delete its copy and start again with --start-at ", topic,
-                                  "=beginning")});
+             .text = absl::StrCat(
+                 "topic ", topic, " is compacted, and starting after its beginning leaves out older keys that are ",
+                 "still valid. To get them, delete its copy and start again with --start-at ", topic, "=beginning")});
   }
 }
 

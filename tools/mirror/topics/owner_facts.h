@@ -55,7 +55,8 @@ class OwnerFactFinder {
   const NoteLookup lookup_;
   Admin source_, target_;
   absl::StatusOr<DirectionNotes> at_source_ = DirectionNotes();
-  absl::StatusOr<DirectionNotes> at_target_ = absl::UnavailableError("the claims are not read yet");
+  absl::StatusOr<DirectionNotes> at_target_ =
+      absl::UnavailableError("the saved replication directions are not read yet");
 };
 
 }  // namespace slipstream

@@ -86,8 +86,8 @@ PurgeFollower::Starts PurgeFollower::Plan(const PartitionReader::Offsets& source
 void PurgeFollower::SpareOtherReaders(Starts& starts, Holds& holds) const {
   std::erase_if(starts, [&](const auto& each) {
     if (!has_other_readers_(each.first.topic)) return false;
-    holds["another mirror shares it, and may copy other groups; give both the same group patterns"].insert(
-        each.first.topic);
+    holds["another mirror shares the topic, and may copy other groups; give both mirrors the same group patterns"]
+        .insert(each.first.topic);
     return true;
   });
 }

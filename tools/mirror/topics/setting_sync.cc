@@ -152,8 +152,8 @@ absl::Status SettingSync::Conclude(SyncedTopic& topic, const std::vector<Refused
   reported.keeps_less = absl::OkStatus();
   for (const auto& [name, value] : less)
     reported.keeps_less.Update(absl::FailedPreconditionError(absl::StrCat(
-        "topic ", topic.name, " of the target keeps less than its source: ", name, " is ", Shown(value), " instead of ",
-        Shown(topic.source.at(name).value), "; ", AdviseOnRestoredSource(topic.source.at(name).value),
+        "topic ", topic.name, " of the target retains less data than its source: ", name, " is ", Shown(value),
+        " instead of ", Shown(topic.source.at(name).value), "; ", AdviseOnRestoredSource(topic.source.at(name).value),
         "change it at the target, or give this topic its own mirror with that --topic-config")));
   return absl::OkStatus();
 }
@@ -201,7 +201,7 @@ void SettingSync::NoteDifferences(const SyncedTopic& topic, Differences& differe
     differences
         .longer[absl::StrCat(": the target keeps ", name, "=", Shown(value),
                              of_target.contains(name)
-                                 ? absl::StrCat(", though the mirror is to set ", of_target.at(name))
+                                 ? absl::StrCat(", though the mirror is configured to set ", of_target.at(name))
                                  : absl::StrCat(", though the source has ", Shown(topic.source.at(name).value)),
                              ", because the mirror did not set it; kafka-configs.sh changes it there")]
         .push_back(topic.name);

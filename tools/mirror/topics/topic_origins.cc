@@ -178,7 +178,7 @@ void TopicOrigins::Report(const absl::Status& result) {
   if (result.ok() || absl::IsUnavailable(result) || absl::IsUnimplemented(result) || tasks_.cancelled() ||
       std::exchange(reported_, true))
     return;
-  notice_({.text = absl::StrCat("replication loops over a third cluster are not recognised: ", result.message())});
+  notice_({.text = absl::StrCat("replication loops through a third cluster cannot be detected: ", result.message())});
 }
 
 asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics, bool has_ended) {

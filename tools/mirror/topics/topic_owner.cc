@@ -93,7 +93,7 @@ UntouchedReason WhyUntouched(Ownership owner, const std::string& topic) {
   SLIP_CHECK(IsLeftUntouched(owner));
   switch (owner) {
     case Ownership::kOtherSource:
-      return {"a mirror from another source has claimed it",
+      return {"a mirror from another source cluster has reserved it",
               "Choose another name with --topic-prefix or --rename, or stop that mirror and start again"};
     case Ownership::kUnreadable: return {"one of its partitions cannot be compared", "Fix that partition first"};
     case Ownership::kUnproven:
@@ -127,13 +127,13 @@ const char* DescribeEvidence(CopyEvidence evidence) {
 
 const char* DescribeOwnership(Ownership owner) {
   switch (owner) {
-    case Ownership::kUndecided: return "waiting for its claim or its positions";
+    case Ownership::kUndecided: return "waiting for its saved replication direction or the offsets to resume from";
     case Ownership::kNeedsPolicy: return "waiting for its cleanup.policy";
     case Ownership::kOwn: return "writing, because it is this source's copy";
     case Ownership::kEmpty: return "writing, because it is empty";
     case Ownership::kMatched: return "writing, because its last records match";
     case Ownership::kMerged: return "appending, because a flag names it";
-    case Ownership::kOtherSource: return "not writing, because another source claims it";
+    case Ownership::kOtherSource: return "not writing, because a mirror from another source has reserved it";
     case Ownership::kForeign: return "not writing, because it has other records";
     case Ownership::kUnreadable: return "not writing, because it cannot be read";
     case Ownership::kUnproven: return "not writing, because nothing shows that it is a copy";

@@ -48,9 +48,9 @@ absl::Status TopicPreparer::RefusalOf(const MirroredPartition& partition) const 
   const TopicEvidence evidence = EvidenceOf(partition.source.topic, partition.target.topic);
   const bool is_refused = evidence.Has(CopyEvidence::kForeign) || untouched_.contains(partition.target.topic);
   if (evidence.Has(CopyEvidence::kUnknown) || !is_refused) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("topic ", partition.target.topic,
-                                                    " of the target gets no more partitions, because others of it are ",
-                                                    "not known to be copies of the source's"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "topic ", partition.target.topic, " of the target gets no more partitions, because some of its partitions are ",
+      "not known to be copies of the source's"));
 }
 
 TopicEvidence TopicPreparer::EvidenceOf(const std::string& from, const std::string& to) const {
@@ -201,8 +201,9 @@ asio::awaitable<TopicPreparer::JudgedTopics> TopicPreparer::Judge(const Mirrored
     if (topic.owner == Ownership::kNeedsPolicy)
       topic.waits_for = absl::UnavailableError("the target does not describe the topic's settings yet");
     if (topic.owner == Ownership::kUndecided && known.claim == TopicClaim::kUnavailable) {
-      topic.waits_for = Annotate(facts_.claims().status(), "the topic's claim cannot be read yet");
-      topic.waits_for.Update(absl::UnavailableError("the topic's claim cannot be read yet"));
+      topic.waits_for =
+          Annotate(facts_.claims().status(), "the topic's saved replication direction cannot be read yet");
+      topic.waits_for.Update(absl::UnavailableError("the topic's saved replication direction cannot be read yet"));
     }
 
     if (IsLeftUntouched(topic.owner))
@@ -281,7 +282,8 @@ asio::awaitable<void> TopicPreparer::Claim(JudgedTopics& topics) {
     JudgedTopic& topic = topics.at(claims.at(to).from);
     if (topic.owner == Ownership::kEmpty && !absl::IsAborted(why) && HasToDoWithoutClaims()) continue;
     topic.owner = Ownership::kUndecided;
-    topic.waits_for = absl::UnavailableError(absl::StrCat("the topic is not claimed yet: ", why.message()));
+    topic.waits_for =
+        absl::UnavailableError(absl::StrCat("the topic is not reserved for this mirror yet: ", why.message()));
     if (absl::IsAborted(why)) lost_claims_.insert(to);
   }
 }
@@ -304,11 +306,12 @@ bool TopicPreparer::HasToDoWithoutClaims() {
   if (now - *lacks_claims_since_ < kWithoutClaims) return false;
 
   if (!std::exchange(has_warned_of_claims_, true))
-    notice_({.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat("group ", kDirectionsGroup,
-                                  " is unavailable, so empty topics are copied without a claim. ",
-                                  "Check that the target's brokers can be reached, and are as many as its "
-                                  "offsets.topic.replication.factor")});
+    notice_(
+        {.severity = NoticeSeverity::kWarning,
+         .text = absl::StrCat("group ", kDirectionsGroup,
+                              " is unavailable, so empty topics are copied without reserving them for this source. ",
+                              "Check that the target's brokers can be reached, and are as many as its "
+                              "offsets.topic.replication.factor")});
   return true;
 }
 
@@ -427,15 +430,17 @@ absl::Status TopicPreparer::ExplainUntouched(const std::string& from, const Judg
   const std::string lead = absl::StrCat("nothing is written to topic ", topic.to, " of the target, because ");
   if (topic.owner == Ownership::kForeign) {
     if (const MirroredPartition* const foreign = FindForeignPartition(from))
-      return absl::FailedPreconditionError(absl::StrCat(lead, foreign->target.ToString(), " is no copy"));
+      return absl::FailedPreconditionError(
+          absl::StrCat(lead, foreign->target.ToString(), " is not a copy of the source's partition"));
 
     for (const auto& [partition, evidence] : further_partitions_)
       if (partition.topic == topic.to && evidence == CopyEvidence::kForeign)
-        return absl::FailedPreconditionError(absl::StrCat(lead, "it is no copy: ", partition.ToString(),
-                                                          " has records, and the source has no such partition. After a "
-                                                          "failover, add it at the source and start again; ",
-                                                          "if the source's topic was created again with fewer, ",
-                                                          HowToCopyAgain(topic.to, clusters_.target())));
+        return absl::FailedPreconditionError(
+            absl::StrCat(lead, "it is not a copy: ", partition.ToString(),
+                         " has records, and the source has no such partition. After a "
+                         "failover, add it at the source and start again; ",
+                         "if the source's topic was created again with fewer partitions, ",
+                         HowToCopyAgain(topic.to, clusters_.target())));
   }
 
   const UntouchedReason reason = WhyUntouched(topic.owner, from);

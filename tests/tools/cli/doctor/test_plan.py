@@ -59,7 +59,7 @@ class PlanTest(MoveTestCase):
                 ("offsets", "warning", "transactions", ["paid"]),
                 ("offsets", "warning", "compaction", ["users"]),
                 ("purges", "warning", "--follow-deletes '.*-repartition'", ["app-counts-repartition"]),
-                ("purges", "warning", "without a retention", ["inbox"]),
+                ("purges", "warning", "despite unlimited retention", ["inbox"]),
                 ("consumer groups", "ok", "are copied", ["app", "billing"]),
                 ("other groups", "ok", "--group", ["audit"]),
                 ("other groups", "ok", "commit no offsets", ["workers"]),

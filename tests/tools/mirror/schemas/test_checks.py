@@ -60,7 +60,7 @@ class ChecksTest(TwoRegistriesTestCase):
     def test_an_empty_source_registry_proves_nothing(self):
         self.produce(1)
         self.mirror()
-        self.assertIn(f"{self.east.url} lists none", self.steps(self.gate())["schemas"]["text"])
+        self.assertIn(f"{self.east.url} lists no schemas", self.steps(self.gate())["schemas"]["text"])
 
     def test_schemas_that_nobody_has_checked_are_named(self):
         longs = encode_batch([((1_700_000_000_000 + n).to_bytes(8, "big"), n.to_bytes(8, "big")) for n in range(20)])

@@ -203,7 +203,7 @@ TEST(MirrorProperties, LinesThatMayBelongToASecretAreNotShown) {
   const MirrorFlows read = ReadFlows(
       absl::StrCat(kTwoClusters, "east->west.enabled = true\ntasks.max = 4\nMIIEcanary+/\ncanary==\n\"canary.pw\";\n"));
   EXPECT_THAT(absl::StrJoin(read.notices, "\n"),
-              AllOf(HasSubstr("tasks.max"), HasSubstr("this line has no meaning"), Not(HasSubstr("canary"))));
+              AllOf(HasSubstr("tasks.max"), HasSubstr("this line is not a known setting"), Not(HasSubstr("canary"))));
 }
 
 TEST(MirrorProperties, TheFlowsOwnSettingWins) {
