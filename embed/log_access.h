@@ -71,7 +71,7 @@ inline absl::Status LogAccess::LookAt(const TopicPartition& partition,
       case Seen::kOnItsWay: std::this_thread::sleep_for(kBetweenTries);
     }
   }
-  return absl::UnavailableError(absl::StrCat(partition.ToString(), " changes hands: try again"));
+  return absl::UnavailableError(absl::StrCat(partition.ToString(), " is being transferred between threads: try again"));
 }
 
 inline absl::Status LogAccess::ReadLog(const TopicPartition& partition, Offset offset, size_t bytes_max,
@@ -104,7 +104,8 @@ inline absl::Status LogAccess::ReadLog(const TopicPartition& partition, Offset o
     return Annotate(walker.status(), partition.ToString());
   }
   batches.clear();
-  return absl::UnavailableError(absl::StrCat(partition.ToString(), " is truncated again and again: try later"));
+  return absl::UnavailableError(
+      absl::StrCat(partition.ToString(), " was truncated repeatedly during the read: try later"));
 }
 
 }  // namespace slipstream

@@ -65,7 +65,7 @@ std::string WhatWasMeant(const std::string& text, const std::vector<std::string>
 }
 
 std::string Describe(const std::vector<std::string>& topics) {
-  if (topics.empty()) return "the cluster shows this client none, so it is empty or the client may DESCRIBE no topic";
+  if (topics.empty()) return "the cluster lists no topics, so it is empty or this client lacks the DESCRIBE permission";
   return absl::StrCat("there are ", ListSomeNames(topics));
 }
 

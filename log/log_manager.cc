@@ -304,7 +304,7 @@ absl::StatusOr<PartitionLog*> LogManager::GetOrCreateFuture(const TopicPartition
                                                             const std::filesystem::path& log_dir) {
   LogDirectory* const wanted = OnlineAt(log_dir);
   if (wanted == nullptr)
-    return absl::NotFoundError(absl::StrCat(log_dir.native(), " is no log directory of this node that is online"));
+    return absl::NotFoundError(absl::StrCat(log_dir.native(), " is not an online log directory of this node"));
   PartitionLog* const current = Find(partition);
   if (current == nullptr) return absl::NotFoundError(absl::StrCat(partition.ToString(), " is in no log directory"));
   if (LogDirectory* const from = DirectoryOf(partition); from->health().offline())

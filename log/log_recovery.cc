@@ -370,19 +370,19 @@ absl::Status LogLoader::NoteWhatGoes(size_t number, uint64_t good, uint64_t size
   const auto note = [&](const auto&... what) {
     log_.notices.push_back(absl::StrCat(segment.path().native(), ": ", what...));
     if (was_durable)
-      absl::StrAppend(&log_.notices.back(), ", and all up to ",
+      absl::StrAppend(&log_.notices.back(), ", although the log up to ",
                       options_.clean ? "its end" : absl::StrCat(options_.recovery_point.value), " had been flushed");
   };
   if (good < size) {
     SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, segment.LogFile());
     SLIP_ASSIGN_OR_RETURN(const bool zeros, OnlyZeros(*file, good, size, buffer_));
     if (was_durable || !zeros)
-      note("no sound batch at byte ", good, " of ", size, ": the log ends at offset ", end.value, " now");
+      note("no valid batch at byte ", good, " of ", size, ": the log ends at offset ", end.value, " now");
   }
   const size_t later = ended ? log_.segments.size() - number - 1 : 0;
   if (later > 0)
     note("ends at offset ", end.value, ", and the next segment begins at ",
-         log_.segments[number + 1]->base_offset().value, ": it lost its end, and ", later,
+         log_.segments[number + 1]->base_offset().value, ": the end of this segment is missing, so ", later,
          later == 1 ? " later segment is" : " later segments are", " removed");
   return absl::OkStatus();
 }

@@ -37,8 +37,8 @@ absl::Status CheckSegmentFileIsEmpty(FileIo& io, const std::filesystem::path& pa
   SLIP_ASSIGN_OR_RETURN(const uint64_t size, (*file)->Size());
   if (size == 0) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(path.native(), ": ", size,
-                                          " bytes lie where a new segment has to begin, and this process did not "
-                                          "write them; it was left as it is: restart to read it, or move it away"));
+                                          " bytes that this process did not write are in the file for the next "
+                                          "segment. The file is unchanged: restart to load it, or move it away"));
 }
 
 }  // namespace

@@ -137,8 +137,8 @@ absl::StatusOr<bool> PartitionLog::TakeCompacted(Compaction& compaction, const a
   if (!usable.ok() || overtaken || paused) {
     AbandonCompaction(compaction);
     SLIP_RETURN_IF_ERROR(usable);
-    return absl::AbortedError(
-        absl::StrCat(partition_.ToString(), paused ? ": compaction is paused" : ": cut while it was compacted"));
+    return absl::AbortedError(absl::StrCat(
+        partition_.ToString(), paused ? ": compaction is paused" : ": the log was truncated during compaction"));
   }
   if (!cleaned.ok()) {
     const absl::Status why = Annotate(cleaned.status(), absl::StrCat(partition_.ToString(), ": cannot compact"));
@@ -154,10 +154,10 @@ absl::StatusOr<bool> PartitionLog::TakeCompacted(Compaction& compaction, const a
   // A full disk, or no free descriptor: the log is as it was, and a later round does the work again.
   if (absl::IsResourceExhausted(swapped)) {
     compaction.Discard();
-    return Annotate(swapped, absl::StrCat(partition_.ToString(), ": cannot take over compacted segments"));
+    return Annotate(swapped, absl::StrCat(partition_.ToString(), ": cannot swap in the compacted segments"));
   }
   // After half a swap it is unknown which segments exist.
-  SLIP_RETURN_IF_ERROR(FailUnlessOk(swapped, "cannot take over compacted segments"));
+  SLIP_RETURN_IF_ERROR(FailUnlessOk(swapped, "cannot swap in the compacted segments"));
   compaction.Release();
   return true;
 }

@@ -68,8 +68,9 @@ absl::Status PartitionLog::RebuildFrom(const RemoteLogState& state, absl::Functi
     segments_.push_back(std::move(fresh));
     return absl::OkStatus();
   };
-  SLIP_RETURN_IF_ERROR(
-      FailUnlessOk(rebuild(), absl::StrCat("cannot start behind remote storage, at offset ", state.next_offset.value)));
+  SLIP_RETURN_IF_ERROR(FailUnlessOk(
+      rebuild(), absl::StrCat("cannot start the local log after the segments in remote storage, at offset ",
+                              state.next_offset.value)));
   snapshots_ = {state.next_offset};
   unsynced_snapshots_.clear();
   producers_ = std::move(producers);

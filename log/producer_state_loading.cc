@@ -17,7 +17,8 @@ absl::Status ApplyControlBatch(Segment& segment, const BatchHeaderReader& reader
   std::vector<std::byte> batch(reader.size_bytes());
   SLIP_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(batch, reader.position()));
   if (got < batch.size())
-    return absl::DataLossError(absl::StrCat(file->path().native(), ": cut at byte ", reader.position().value + got));
+    return absl::DataLossError(
+        absl::StrCat(file->path().native(), ": ends unexpectedly at byte ", reader.position().value + got));
   (void)producers.Apply(RecordBatchView(batch));
   return absl::OkStatus();
 }

@@ -40,7 +40,7 @@ absl::Status ReadClientTable(const ClientOptions& options, FollowSettings& setti
   if (!options.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(options.config)));
   if (settings.run.dry_run)
     return absl::InvalidArgumentError(absl::StrCat(
-        table.PlaceOf("dry.run"), ": dry.run has no effect in a file that says how to connect; use --dry-run instead"));
+        table.PlaceOf("dry.run"), ": dry.run has no effect in a file of connection settings; use --dry-run instead"));
   SLIP_RETURN_IF_ERROR(ApplyClientOptions(options, table));
   if (!table.PlaceOf(kClientFetchBytes).empty())
     settings.follow.client.fetch_bytes_max = settings.follow.fetcher.replica_fetch_response_max_bytes;
@@ -103,9 +103,9 @@ absl::Status RefuseOtherProperties(const std::vector<std::string>& properties, c
     const std::string prefix = PrefixOfProperty(text);
     const auto takes_it = [&](ClusterRole role) { return std::ranges::count(PrefixesOfRole(role), prefix) > 0; };
     if (std::ranges::none_of(roles, takes_it))
-      return absl::InvalidArgumentError(
-          absl::StrCat("--property ", text.substr(0, text.find('=')),
-                       " has no effect, because this command is no client of such a cluster; leave it out"));
+      return absl::InvalidArgumentError(absl::StrCat("--property ", text.substr(0, text.find('=')),
+                                                     " has no effect, because this command does not connect to the "
+                                                     "cluster that the property is for; leave it out"));
   }
   return absl::OkStatus();
 }

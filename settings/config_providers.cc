@@ -78,8 +78,8 @@ std::optional<ValueReference> FindReference(absl::string_view value) {
 absl::StatusOr<std::string> RefuseReferences(absl::string_view value) {
   if (!FindReference(value)) return std::string(value);
   return absl::InvalidArgumentError(
-      "has a value from elsewhere: ${file:...}, ${env:...} and such are replaced only in files; write this setting "
-      "into a --config file, or pass the value itself");
+      "uses a config provider: ${file:...}, ${env:...} and such are replaced only in files; write this setting into a "
+      "--config file, or pass the value itself");
 }
 
 std::string HideQuoted(absl::string_view message, absl::string_view written) {

@@ -224,9 +224,9 @@ absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTab
   // The log.dirs in a broker's own file hold that broker's data.
   for (const char* key : {"process.roles", "node.id", "broker.id"})
     if (!log_dir_flag && !table.PlaceOf(key).empty())
-      return absl::InvalidArgumentError(absl::StrCat(table.PlaceOf("log.dirs"), ": log.dirs are those of a broker (",
-                                                     key, " is set too): ", options.names.log_dirs,
-                                                     " must name the copy's directory"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(table.PlaceOf("log.dirs"), ": log.dirs names a broker's directories (", key,
+                       " is set too): ", options.names.log_dirs, " must name the copy's directory"));
   for (const std::string& text : log_dirs)
     for (std::string& path : SplitPaths(SystemFileIo(), text)) settings.logs.log_dirs.emplace_back(std::move(path));
   if (settings.logs.log_dirs.empty())
@@ -245,10 +245,10 @@ void AddNotices(const PropertyTable& table, FollowSettings& settings) {
   if (std::string warnings = table.Warnings(); !warnings.empty()) settings.notices.push_back(std::move(warnings));
   const std::string rate = table.PlaceOf("follower.replication.throttled.rate");
   if (!rate.empty() && settings.throttled_topics.empty())
-    settings.notices.push_back(absl::StrCat(
-        rate,
-        ": follower.replication.throttled.rate limits nothing, as follower.replication.throttled.replicas lists no "
-        "replica; throttle limits all"));
+    settings.notices.push_back(
+        absl::StrCat(rate,
+                     ": follower.replication.throttled.rate limits nothing, as follower.replication.throttled.replicas "
+                     "lists no replica; to limit all replicas, set throttle"));
   if (const std::string& dir = settings.remote_log_storage_dir; !dir.empty() && !SystemFileIo().Exists(dir))
     settings.notices.push_back(
         absl::StrCat(table.PlaceOf("remote.log.storage.dir"), ": remote.log.storage.dir '", dir, "' does not exist"));
@@ -264,8 +264,8 @@ absl::Status CheckSettings(const FollowSettings& settings) {
         "remote.log.storage.dir needs a replica.id: without one the leader itself sends the records in remote storage");
   if (settings.logs.log.remote_storage && !settings.follow.log_dir_wishes.empty())
     return absl::InvalidArgumentError(
-        "replica.log.dirs and remote.log.storage.dir exclude each other: a log that begins behind remote storage is "
-        "not moved");
+        "replica.log.dirs and remote.log.storage.dir exclude each other: a log whose older segments are in remote "
+        "storage cannot be moved");
   SLIP_RETURN_IF_ERROR(settings.follow.Validate());
   return settings.logs.log.Validate();
 }

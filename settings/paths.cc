@@ -25,7 +25,7 @@ std::string MistakeIn(absl::string_view path) {
   if (has("$")) return "variables are not replaced here";
   if (has("\\")) return "a backslash would be part of its name";
   if (has(" #")) return "a comment needs a line of its own";
-  if (has("://") || absl::StartsWith(path, "file:")) return "an address is no path";
+  if (has("://") || absl::StartsWith(path, "file:")) return "a URL is not a path";
   if (has(":/") || has(";/") || has(" /")) return "several paths are separated by commas";
   if (Printable(path) != path) return "its name would not be UTF-8";
   return "";
@@ -82,7 +82,7 @@ absl::Status CheckLogDirs(FileIo& io, const std::vector<std::string>& paths) {
       if (whole == other) return absl::InvalidArgumentError(absl::StrCat("'", path, "' is named twice"));
       if (LiesIn(whole, other) || LiesIn(other, whole))
         return absl::InvalidArgumentError(absl::StrCat("'", path, "' and '", other.parent_path().native(),
-                                                       "' lie one in the other, log dirs must lie side by side"));
+                                                       "' are nested; a log dir must not be inside another log dir"));
     }
     known.push_back(std::move(whole));
   }

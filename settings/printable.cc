@@ -138,7 +138,7 @@ std::string ReplaceMisplacedSecret(absl::string_view name, std::string& written,
   if (LooksLikeSecret(written)) written = kHiddenValue;
   Wipe(value);
   value = written;
-  if (!is_secret) return "stands for no path; this setting wants the path of a file";
+  if (!is_secret) return "does not resolve to a path; this setting wants the path of a file";
   return NamesFileToRead(name) ? "has the content of a file; this setting wants its path"
                                : "has a key or a password, which does not belong into this setting";
 }

@@ -151,7 +151,7 @@ absl::Status PropertyTable::CheckKeys(const std::vector<WrittenSetting>& setting
     if (is_unknown && hint.empty() && !secret.empty()) {
       if (!std::exchange(is_hidden, true))
         unknown.push_back(
-            absl::StrCat(setting.place, ": this is no setting. If it belongs to ", secret,
+            absl::StrCat(setting.place, ": this line is not a setting. If it belongs to ", secret,
                          ", end each line before it with a backslash, with no space after the backslash"));
       continue;
     }
@@ -170,8 +170,9 @@ absl::Status PropertyTable::CheckKeys(const std::vector<WrittenSetting>& setting
     }
     const bool is_a_name = !setting.key.empty() && absl::ascii_isalnum(static_cast<unsigned char>(setting.key[0]));
     if (hint.empty() && !is_a_name) {
-      unknown.push_back(absl::StrCat(setting.place, ": '", setting.key.substr(0, kKeyBytesShownMax),
-                                     "' begins no setting: KEY=VALUE is expected, a comment begins with #"));
+      unknown.push_back(
+          absl::StrCat(setting.place, ": '", setting.key.substr(0, kKeyBytesShownMax),
+                       "' is not the start of a setting: KEY=VALUE is expected, a comment begins with #"));
       continue;
     }
     unknown.push_back(absl::StrCat(setting.place, ": unknown property '", setting.key.substr(0, kKeyBytesShownMax), "'",

@@ -84,8 +84,9 @@ absl::Status PropertyTable::ApplyVariables(const std::vector<std::string>& prefi
 
 absl::Status PropertyTable::SetFromVariable(const Setting& setting, const WrittenSetting& variable) {
   if (setting.variable == VariableUse::kCostsData) {
-    warnings_[setting.name] = absl::StrCat(variable.place, " has no effect, because ", setting.name,
-                                           " can cost data; write it into a --config file or on the command line");
+    warnings_[setting.name] =
+        absl::StrCat(variable.place, " has no effect, because ", setting.name,
+                     " can cause data loss; write it into a --config file or on the command line");
     return absl::OkStatus();
   }
   warnings_.erase(setting.name);

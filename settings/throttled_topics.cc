@@ -21,9 +21,9 @@ absl::Status AddTopic(absl::string_view piece, BrokerId self, std::set<std::stri
   if (!absl::StrContains(piece, '=')) return absl::InvalidArgumentError("is not TOPIC=LIST");
   SLIP_RETURN_IF_ERROR(ValidateTopicName(topic));
   SLIP_ASSIGN_OR_RETURN(const ThrottledReplicaList list, ParseThrottledReplicas(parts.second));
-  if (!list.all && list.replicas.empty()) return absl::InvalidArgumentError("lists nobody: * is every replica");
+  if (!list.all && list.replicas.empty()) return absl::InvalidArgumentError("lists no replica: use * for all replicas");
   if (!list.all && self < BrokerId{0})
-    return absl::InvalidArgumentError("names brokers, and without a replica.id this is none: * is every partition");
+    return absl::InvalidArgumentError("names brokers, but replica.id is not set: use * for all partitions");
   if (!topics.emplace(topic).second) return absl::InvalidArgumentError("lists a topic for the second time");
   replicas.Update(topic, list);
   return absl::OkStatus();

@@ -30,7 +30,8 @@ controller::Logs ReadLogs(const slipstream_stored* logs, size_t count, const cha
       stored.epoch_starts[static_cast<int32_t>(start.leader_epoch)] = start.offset;
     }
     if (!read.emplace(log.broker_id, std::move(stored)).second)
-      RefuseArgument(absl::StrCat("logs: broker ", log.broker_id, " has two; pass only those of this partition"));
+      RefuseArgument(
+          absl::StrCat("logs: broker ", log.broker_id, " has two logs; pass only the logs of this partition"));
   }
   return read;
 }

@@ -8,7 +8,7 @@ using controller::Member;
 
 Member& MemberOf(slipstream_replicas* handle) {
   if (NeedOpen(handle, "member").member == nullptr)
-    RefuseArgument("these replicas are no member of a cluster; open them with slipstream_member_open");
+    RefuseArgument("these replicas are not a member of a cluster; open them with slipstream_member_open");
   return *handle->member;
 }
 

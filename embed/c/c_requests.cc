@@ -123,7 +123,8 @@ Replicas::AppendRequest ToAppendRequest(const slipstream_append_request& given, 
   const auto [data, length, transactional_id] = batch;
   auto* const bytes = static_cast<std::byte*>(const_cast<void*>(data));
   if (length > 0) Need(bytes, "batch");
-  if (!std::in_range<int32_t>(length)) RefuseArgument(absl::StrCat("length is ", length, ", but no batch has 2 GiB"));
+  if (!std::in_range<int32_t>(length))
+    RefuseArgument(absl::StrCat("length is ", length, ", but a batch must be smaller than 2 GiB"));
   Replicas::AppendRequest append{
       .partition = ReadPartition(&given.partition),
       .batch = {bytes, length},

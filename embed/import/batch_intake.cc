@@ -107,8 +107,8 @@ void BatchIntake::EndComparing(ImportedPartition& partition, Sameness sameness) 
   if (const auto leader = std::exchange(partition.divergence, std::nullopt)) return Truncate(partition, *leader);
   if (sameness == Sameness::kUnproved && !std::exchange(partition.is_unproved_reported, true))
     sinks_.reporter.Report(partition.name(), {NoticeKind::kPartition, NoticeSeverity::kInfo,
-                                              "the source no longer has the last delivered record, so nothing proves "
-                                              "that the topic is the same"});
+                                              "the source no longer has the last delivered record, so Slipstream "
+                                              "cannot check whether the topic was recreated"});
   partition.step = Step::kDelivering;
   if (!partition.source_topic_id.IsZero()) {
     position.topic_id = partition.source_topic_id;
@@ -289,7 +289,8 @@ bool BatchIntake::MayContinue(ImportedPartition& partition, const std::string& w
     sinks_.reporter.Report(partition.name(), {NoticeKind::kGap, NoticeSeverity::kWarning, what}, detail, offsets);
     return true;
   }
-  constexpr char kRemedy[] = "nothing more is delivered; gap.policy=restart continues with what the source has";
+  constexpr char kRemedy[] =
+      "nothing more is delivered; gap.policy=restart resumes with the records that the source still has";
   sinks_.reporter.Report(partition.name(), {NoticeKind::kGap, NoticeSeverity::kError, what, kRemedy}, detail, offsets);
   partition.cursor.Withdraw();
   partition.step = Step::kStopped;

@@ -68,7 +68,8 @@ absl::Status ParsePosition(absl::string_view text, ImportPositions& positions) {
       return absl::InvalidArgumentError(absl::StrCat("'", absl::CEscape(words[i]), "' is damaged"));
   if (position.offset < Offset{0}) return absl::InvalidArgumentError("it needs an offset, such as offset=100");
   if (!positions.emplace(*partition, std::move(position)).second)
-    return absl::InvalidArgumentError("its partition has another one too; pass only the one that was stored last");
+    return absl::InvalidArgumentError(
+        "there are two positions for this partition; pass only the position that was stored last");
   return absl::OkStatus();
 }
 
@@ -149,7 +150,7 @@ absl::Status CheckCluster(const ImportPositions& positions, const std::string& c
   for (const auto& [partition, position] : positions)
     if (!tag.empty() && !position.cluster.empty() && position.cluster != tag)
       return absl::FailedPreconditionError(
-          absl::StrCat("positions: that of ", partition.ToString(), " belongs to cluster ", position.cluster,
+          absl::StrCat("positions: the position of ", partition.ToString(), " belongs to cluster ", position.cluster,
                        ", but the brokers belong to cluster ", tag, "; check bootstrap_servers"));
   return absl::OkStatus();
 }

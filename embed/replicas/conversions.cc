@@ -24,19 +24,20 @@ std::pair<Code, const char*> Explain(KafkaError error) {
     case KafkaError::kUnknownLeaderEpoch:
       return {Code::kUnavailable, "this broker has not heard of that leader epoch yet"};
     case KafkaError::kOffsetNotAvailable: return {Code::kUnavailable, "this broker does not know that offset yet"};
-    case KafkaError::kReplicaNotAvailable: return {Code::kUnavailable, "it changes its leader: try again"};
+    case KafkaError::kReplicaNotAvailable: return {Code::kUnavailable, "the partition's leader is changing: try again"};
     case KafkaError::kInconsistentTopicId:
       return {Code::kRefused,
               "this broker knows another topic_id with this name: the topic was created again, the controller has lost "
               "its state, or the log dir is of another cluster. The log here may be the only copy; only if its topic "
               "was deleted on purpose, pass its last state to Remove, or call Delete"};
     case KafkaError::kUnknownTopicOrPartition: return {Code::kNotFound, "this broker has no such replica"};
-    case KafkaError::kNotLeaderOrFollower: return {Code::kNotLeader, "this broker does not lead it now"};
+    case KafkaError::kNotLeaderOrFollower: return {Code::kNotLeader, "this broker is not the partition's leader"};
     case KafkaError::kNotEnoughReplicas: return {Code::kNotEnoughReplicas, "the ISR is below min.insync.replicas"};
     case KafkaError::kNotEnoughReplicasAfterAppend:
       return {Code::kTimeout, "appended, but the ISR has shrunk below min.insync.replicas since"};
     case KafkaError::kRequestTimedOut: return {Code::kTimeout, "appended, but not yet in all in-sync replicas"};
-    case KafkaError::kKafkaStorageError: return {Code::kUnavailable, "its log cannot be used: a notice says why"};
+    case KafkaError::kKafkaStorageError:
+      return {Code::kUnavailable, "the partition's log cannot be used: a notice says why"};
     case KafkaError::kOffsetOutOfRange:
       return {Code::kOutOfRange, "the offset is not between log start and high watermark"};
     case KafkaError::kPolicyViolation:

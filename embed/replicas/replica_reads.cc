@@ -308,7 +308,8 @@ asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::Re
       fetched.region = {slice.file->descriptor(), static_cast<int64_t>(slice.position.value), slice.bytes, slice.file};
     co_return std::move(located.status);
   }
-  co_return ToStatus(KafkaError::kReplicaNotAvailable, partition, "it is truncated again and again: try later");
+  co_return ToStatus(KafkaError::kReplicaNotAvailable, partition,
+                     "the log was truncated repeatedly during the read: try later");
 }
 
 asio::awaitable<Replicas::Status> ReplicaReads::Read(const Replicas::ReadRequest& request, Replicas::Fetched& fetched) {

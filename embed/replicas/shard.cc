@@ -226,9 +226,9 @@ bool ReplicaShard::StopAfterFailure(const absl::Status& failure) {
   if (!group_.failed.exchange(true)) {
     group_.fail_all(failure);
     group_.notice({.severity = NoticeSeverity::kError,
-                   .text = absl::StrCat(
-                       "an error inside has ended this broker's replicas, it leads and follows nothing any more: ",
-                       failure.message(), "; close them and open them again")});
+                   .text = absl::StrCat("an internal error has stopped this broker's replicas, so the broker no longer "
+                                        "leads or follows any partition: ",
+                                        failure.message(), "; close them and open them again")});
   }
   const auto give_up_at = std::chrono::steady_clock::now() + kStopsWithin;
   while (!has_stopped && std::chrono::steady_clock::now() < give_up_at) {

@@ -52,7 +52,7 @@ absl::Status CommittedBatches::VisitRecords(const std::function<void(const Recor
 absl::Status CommittedBatches::CheckNoneIsOpenBelow(Offset end) const {
   if (!IsOpenBelow(end)) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat("a transaction is still open in the ", reader_.cluster(), "'s ",
-                                             partition_.ToString(), ", and will write there"));
+                                             partition_.ToString(), ", and will write more to that partition"));
 }
 
 }  // namespace slipstream

@@ -42,7 +42,7 @@ class OpenTransaction {
     return absl::StrCat(waiting_, " offsets wait behind a transaction that is still open at the source, since ",
                         minutes > 0 ? absl::StrCat(minutes, " min") : "less than a minute",
                         "; kafka-transactions.sh describe-producers --topic ", partition.topic, " --partition ",
-                        partition.partition, " names its producer, and abort ends it");
+                        partition.partition, " shows its producer, and that tool's abort command ends the transaction");
   }
 
  private:

@@ -146,7 +146,8 @@ asio::awaitable<PartitionReader::Answers> PartitionReader::ListOffsets(std::vect
     if (!reply.ok())
       answers.emplace(partition, reply.status());
     else if (!answer)
-      answers.emplace(partition, NamePartition(absl::UnavailableError("the leader does not know it"), partition));
+      answers.emplace(partition,
+                      NamePartition(absl::UnavailableError("the leader does not know this partition"), partition));
     else if (answer->error != KafkaError::kNone)
       answers.emplace(partition, Refused(partition, answer->error));
     else
@@ -318,7 +319,7 @@ asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Fetch(Mer
       co_return &data;
     }
   }
-  co_return NamePartition(absl::UnavailableError("the leader's response lacks it"), partition);
+  co_return NamePartition(absl::UnavailableError("the leader's response lacks this partition"), partition);
 }
 
 void PartitionReader::Close() {

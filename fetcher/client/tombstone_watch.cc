@@ -271,7 +271,7 @@ void TombstoneWatch::Warn(const TopicPartition& partition, int64_t open_producer
   if (partitions_.at(partition).is_read) {
     absl::StrAppend(&advice, ", or accept that with --accept-keys ", partition.topic);
   } else {  // the run ends, and no mark is stored
-    what = "the copy was not checked for deleted keys, because the time when it last had everything cannot be read";
+    what = "the copy was not checked for deleted keys, because the time when it was last caught up cannot be read";
     advice = "if it was behind for longer than delete.retention.ms, " + advice;
   }
   reporter_.Report(

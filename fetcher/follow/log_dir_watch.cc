@@ -21,7 +21,7 @@ absl::Status LogDirWatch::Check() {
     if (logs_.any_online())
       reporter_.Report({.kind = NoticeKind::kLogDir,
                         .severity = NoticeSeverity::kError,
-                        .text = absl::StrCat(line, "; what lies there is copied again only after a restart"),
+                        .text = absl::StrCat(line, "; copying of its partitions resumes only after a restart"),
                         .trouble = TroubleKind::kLogOffline});
   }
   return logs_.any_online() ? absl::OkStatus() : offline_cause_;

@@ -93,7 +93,7 @@ absl::Status OldCopies::RemoveByPolicy(const TopicPartition& partition, const ab
       {.kind = NoticeKind::kGap,
        .severity = NoticeSeverity::kWarning,
        .text = absl::StrCat(partition.ToString(), ": ", why.message(), "; the old copy is kept in ", kept.native(),
-                            ", a log dir of its own, and a new one begins at the source's log start"),
+                            ", a separate log dir, and a new copy begins at the source's log start"),
        .partitions = {partition}});
   return absl::OkStatus();
 }

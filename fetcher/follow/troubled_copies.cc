@@ -28,7 +28,7 @@ std::string WithoutFullFile(const absl::Status& why, absl::string_view words, co
 std::string RemedyFor(const absl::Status& why, bool for_good) {
   if (for_good) return "only a restart can help";
   if (TroubleOf(why) == TroubleKind::kPermission) return "will be retried, allow this client to READ the topic";
-  if (TroubleOf(why) == TroubleKind::kDiskFull) return "make room there, it is tried again while this runs";
+  if (TroubleOf(why) == TroubleKind::kDiskFull) return "make room there, and copying resumes automatically";
   switch (why.code()) {
     case absl::StatusCode::kInvalidArgument: return "start again with a larger value of that setting";
     case absl::StatusCode::kUnimplemented:
@@ -51,7 +51,8 @@ void TroubledCopies::OnLogNotOpened(const TopicPartition& partition, const absl:
   }
   if (copy.offline) {
     Add(partition, why, /*lasting=*/false,
-        {NoticeKind::kPartition, NoticeSeverity::kError, "not copied, as a copy may lie in a log dir that is offline",
+        {NoticeKind::kPartition, NoticeSeverity::kError,
+         "not copied, because the partition may already be in a log dir that is offline",
          "start again with that log dir", TroubleKind::kLogOffline});
     return;
   }

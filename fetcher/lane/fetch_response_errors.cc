@@ -66,10 +66,11 @@ void FetchResponseHandler::OnRefused(FollowedPartition& partition, KafkaError er
 
 void FetchResponseHandler::OnUnusableRecords(FollowedPartition& partition, const BatchRun& run, ByteSpan records) {
   if (run.end == BatchRun::End::kNoEpoch) {
-    partitions_.MarkFailed(partition, absl::FailedPreconditionError(absl::StrCat(
-                                          "the batch at offset ", run.next_offset.value,
-                                          " has no leader epoch, as Kafka 4's log cleaner leaves records of message "
-                                          "formats 0 and 1: no replica can take it, only a copy without replica.id")));
+    partitions_.MarkFailed(partition,
+                           absl::FailedPreconditionError(absl::StrCat(
+                               "the batch at offset ", run.next_offset.value,
+                               " has no leader epoch, which happens when Kafka 4's log cleaner rewrites message "
+                               "formats 0 and 1; a replica cannot append this batch, so copy without replica.id")));
   } else if (run.end == BatchRun::End::kNewerLeader) {
     // The same batch would come again at once: leave time for the metadata of the election to arrive.
     reports_.CountFetchError();

@@ -268,14 +268,13 @@ void LanePartitions::ReportIfLasting(FollowedPartition& partition, absl::string_
 
 void LanePartitions::DropResponse(FollowedPartition& partition, const absl::Status& why) {
   if (++partition.damaged_responses >= kDamagedResponsesMax) {
-    const std::string text = absl::StrCat(
-        "records from offset ", partition.log().log_end_offset().value, " on stay damaged, leader ",
-        reports_.leader_address(), " sends them so (",
-        absl::StripPrefix(why.message(), absl::StrCat(partition.name().ToString(), ": ")),
-        "): another replica may have them undamaged, so elect that one, or the damage is done on the way to "
-        "this machine. ",
-        "Otherwise they can only be skipped, with kafka-delete-records.sh at the source, which also ",
-        "deletes all before them");
+    const std::string text =
+        absl::StrCat("records from offset ", partition.log().log_end_offset().value,
+                     " on are still damaged after several fetches from leader ", reports_.leader_address(), " (",
+                     absl::StripPrefix(why.message(), absl::StrCat(partition.name().ToString(), ": ")),
+                     "): elect another replica, which may have them undamaged, or check the network to this machine. ",
+                     "Otherwise they can only be skipped, with kafka-delete-records.sh at the source, which also ",
+                     "deletes all earlier records");
     MarkFailed(partition,
                WithTrouble(absl::DataLossError(text), TroubleOf(why).value_or(TroubleKind::kDamagedRecords)));
     return;

@@ -154,8 +154,8 @@ std::optional<LeaderLogEnds> LeaderQueries::OnLogEnds(FollowedPartition& partiti
   if (std::min(latest->offset, earliest->offset) < Offset{0}) {
     reports_.CountFetchError();
     reports_.events.OnNotice(absl::StrCat(partition.name().ToString(), ": ", reports_.leader_address(),
-                                          " says that its log lies from ", earliest->offset.value, " to ",
-                                          latest->offset.value));
+                                          " reports an invalid offset range for its log, from ", earliest->offset.value,
+                                          " to ", latest->offset.value));
     partitions_.BackOff(partition);
     return std::nullopt;
   }

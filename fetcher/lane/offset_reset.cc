@@ -16,7 +16,7 @@ Gap GapOf(const OffsetReset& reset, Offset log_start_offset, Offset log_end_offs
 }
 
 absl::string_view CauseOf(const Gap& gap) {
-  return gap.copied ? "records were lost at the source, whose log ends below the copy"
+  return gap.copied ? "records were lost at the source, whose log now ends at a lower offset than the copy"
                     : "records were deleted at the source before they were copied";
 }
 

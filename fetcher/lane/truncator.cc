@@ -146,7 +146,7 @@ void Truncator::CopyAgain(FollowedPartition& partition, Offset offset) {
   partition.copy_again_from.reset();
   reports_.events.OnNotice(
       absl::StrCat(partition.name().ToString(), " is copied again from offset ", partition.log().log_end_offset().value,
-                   ", because compaction has removed records that it would need to agree with its leader"));
+                   ", because compaction has removed records that this replica needs to match its leader's log"));
   partitions_.ForgetLeaderOffsets(partition);
   partitions_.BecomeFetching(partition);
 }

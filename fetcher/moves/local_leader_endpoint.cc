@@ -87,7 +87,8 @@ void LocalLeaderEndpoint::Look(PartitionLog& log, const FetchPartition& asked, u
   data.log_start_offset = log.log_start_offset();
   // The future log would miss the records that are in remote storage only.
   if (log.log_start_offset() < log.local_log_start_offset())
-    reading.unreadable = absl::FailedPreconditionError("a log that begins behind remote storage is not moved");
+    reading.unreadable =
+        absl::FailedPreconditionError("a log whose older segments are in remote storage cannot be moved");
   absl::StatusOr<LogSlice> slice = log.Read(asked.fetch_offset, log.log_end_offset(), bytes_max);
   if (!slice.ok() && !absl::IsOutOfRange(slice.status())) reading.unreadable = slice.status();
   data.error_code = reading.unreadable.ok() ? ErrorOfRead(slice.status()) : KafkaError::kKafkaStorageError;

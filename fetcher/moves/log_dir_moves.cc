@@ -111,7 +111,7 @@ asio::awaitable<absl::Status> LogDirMoves::Request(TopicPartition partition, std
 }
 
 asio::awaitable<void> LogDirMoves::Cancel(TopicPartition partition) {
-  if (moves_.contains(partition)) co_await End(partition, absl::CancelledError("it is no longer wanted"));
+  if (moves_.contains(partition)) co_await End(partition, absl::CancelledError("the move was cancelled"));
 }
 
 bool LogDirMoves::HasSource(const TopicPartition& partition) const {
@@ -138,7 +138,7 @@ asio::awaitable<void> LogDirMoves::Tend() {
       given_up_[partition] = move.log_dir;
       co_await End(partition, move.given_up);
     } else if (move.thread >= 0 && !HasSource(partition)) {
-      ReportTrouble(partition, absl::UnavailableError("the log dir that it lies in is offline"));
+      ReportTrouble(partition, absl::UnavailableError("the partition's current log dir is offline"));
       std::vector<TopicPartition> names{partition};
       co_await fetchers_.Remove(std::move(names));
       move.thread = -1;
@@ -235,7 +235,7 @@ asio::awaitable<void> LogDirMoves::End(TopicPartition partition, absl::Status wh
   // Without a current log, the future log may be the only copy.
   if (logs_.Find(partition) == nullptr || logs_.FindFuture(partition) == nullptr) co_return;
   if (const absl::Status deleted = logs_.DeleteFuture(partition); !deleted.ok())
-    report_(partition, absl::StrCat("what was copied stays: ", deleted.message()));
+    report_(partition, absl::StrCat("cannot delete the future log of the unfinished move: ", deleted.message()));
 }
 
 bool LogDirMoves::AnyWithoutTrouble() const {

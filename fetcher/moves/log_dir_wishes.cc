@@ -48,7 +48,8 @@ absl::Status LogDirWishes::ResolveAmong(const std::vector<std::filesystem::path>
   for (Wish& wish : wishes_) {
     const auto same = std::ranges::find(log_dirs, plain(wish.log_dir), plain);
     if (same == log_dirs.end())
-      return absl::InvalidArgumentError(absl::StrCat("'", wish.log_dir.native(), "' is no log dir of this copy"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", wish.log_dir.native(), "' is not one of the configured log dirs"));
     wish.log_dir = *same;
   }
   return absl::OkStatus();

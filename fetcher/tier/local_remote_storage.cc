@@ -102,7 +102,7 @@ absl::StatusOr<LeaderEpochCache> LocalRemoteStorage::LoadEpochs(const RemoteSegm
   const std::filesystem::path path = FileOf(segment, kLeaderEpochSuffix);
   SLIP_ASSIGN_OR_RETURN(LeaderEpochCache epochs, LeaderEpochCache::Load(io_, path));
   // None are in a file that is not there, too: it was deleted meanwhile.
-  if (epochs.entries().empty()) return absl::NotFoundError(absl::StrCat(path.native(), " tells of no leader epoch"));
+  if (epochs.entries().empty()) return absl::NotFoundError(absl::StrCat(path.native(), " contains no leader epoch"));
   return epochs;
 }
 

@@ -39,15 +39,16 @@ asio::awaitable<absl::StatusOr<TierAnswer>> AskTieredLeader(LeaderEndpoint& endp
     if (!said.ok()) co_return said.status();
     if (!said->has_value()) co_return Refused(question.name, KafkaError::kNone, "left out of the response");
     if ((*said)->error != KafkaError::kNone) co_return Refused(question.name, (*said)->error);
-    if ((*said)->offset < Offset{0}) co_return Refused(question.name, KafkaError::kNone, "the leader cannot tell");
+    if ((*said)->offset < Offset{0})
+      co_return Refused(question.name, KafkaError::kNone, "the leader does not know this value");
     leader.*question.field = (*said)->offset;
     if (question.timestamp == kEarliestLocalTimestamp) leader.local_start_epoch = (*said)->leader_epoch;
   }
   if (leader.local_start_epoch < LeaderEpoch{0})
-    co_return Refused("epoch of the local log start", KafkaError::kNone, "the leader cannot tell");
+    co_return Refused("epoch of the local log start", KafkaError::kNone, "the leader does not know this value");
   std::optional<EpochEndOffset> earlier;
   if (const std::optional<LeaderEpoch> before = EpochToLookUp(leader)) {
-    constexpr char kQuestion[] = "end of the epoch before";
+    constexpr char kQuestion[] = "end offset of the previous leader epoch";
     std::vector<EpochQuery> queries = {{partition, current_leader_epoch, *before}};
     const absl::StatusOr<std::vector<EpochAnswer>> said = co_await endpoint.OffsetsForLeaderEpoch(std::move(queries));
     if (!said.ok()) co_return said.status();

@@ -31,7 +31,7 @@ absl::StatusOr<RemoteLogState> ReadRemoteState(RemoteStorage& storage, const Top
                                                target.offset.value));
   if (next > leader.log_end_offset)
     return absl::UnavailableError(absl::StrCat("the segment ends at offset ", segment.last_offset.value,
-                                               ", and the leader's log before ", leader.log_end_offset.value));
+                                               ", but the leader's log end offset is ", leader.log_end_offset.value));
   SLIP_ASSIGN_OR_RETURN(std::vector<EpochStart> epochs, storage.LeaderEpochs(segment));
   // One that began where no record of the segment is tells of what this log does not hold.
   std::erase_if(epochs, [next](const EpochStart& entry) { return entry.start_offset >= next; });

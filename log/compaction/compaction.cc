@@ -83,7 +83,7 @@ absl::Status Compaction::ForEachBatch(const CompactionPlan::Source& source, std:
   }
   if (scan.next_position().value == source.bytes) return absl::OkStatus();
   return absl::DataLossError(
-      absl::StrCat(path.native(), ": no sound batch at byte ", scan.next_position().value, " of ", source.bytes));
+      absl::StrCat(path.native(), ": no valid batch at byte ", scan.next_position().value, " of ", source.bytes));
 }
 
 // First pass: finds the newest record of each key that was written since the last round.

@@ -104,7 +104,7 @@ absl::StatusOr<std::vector<std::filesystem::path>> SwapSegments(FileIo& io, cons
     const absl::Status back = steps.TakeBack();
     if (back.ok()) return swapped;
     return Restate(swapped, absl::StatusCode::kInternal,
-                   absl::StrCat(swapped.message(), "; then, taking it back: ", back.message()));
+                   absl::StrCat(swapped.message(), "; the rollback failed too: ", back.message()));
   }
   SLIP_RETURN_IF_ERROR(swapped);
   return steps.TargetsMarked(kDeletedMark);

@@ -44,8 +44,8 @@ absl::StatusOr<TransactionFilter::Marker> TransactionFilter::OnControl(const Rec
   // Consumers do not read data below the log start, so no index entry is needed. But the marker stays as long as that
   // data: a crash may put the log start back to its checkpoint, and the transaction must not be open then.
   if (data.mapped() < log_start_) return Marker{};
-  return absl::DataLossError(absl::StrCat("no transaction index names the one that producer ", batch.producer_id(),
-                                          " aborted at offset ", batch.last_offset().value));
+  return absl::DataLossError(absl::StrCat("no transaction index lists the transaction that producer ",
+                                          batch.producer_id(), " aborted at offset ", batch.last_offset().value));
 }
 
 }  // namespace slipstream

@@ -26,7 +26,7 @@ class LineReader {
     ++line_number_;
     if (AtEnd()) return absl::DataLossError("the line is missing");
     const size_t end = rest_.find('\n');
-    if (end == absl::string_view::npos) return absl::DataLossError("the line is cut");
+    if (end == absl::string_view::npos) return absl::DataLossError("the line is incomplete");
     const absl::string_view line = rest_.substr(0, end);
     rest_.remove_prefix(end + 1);
     return line;

@@ -21,10 +21,10 @@ absl::StatusOr<std::string> FindClusterOfLogDirs(const std::vector<LogDirContent
     };
     // A new directory next to old ones joins their cluster.
     if (identity.cluster_id != first.identity.cluster_id && log_dir.holds_logs)
-      return refuse(" is of cluster ", identity.cluster_id, ", ", first.path.native(), " of ",
+      return refuse(" belongs to cluster ", identity.cluster_id, ", ", first.path.native(), " of ",
                     first.identity.cluster_id);
     if (identity.node_id != first.identity.node_id)
-      return refuse(" is of node ", identity.node_id, ", ", first.path.native(), " of ", first.identity.node_id);
+      return refuse(" belongs to node ", identity.node_id, ", ", first.path.native(), " of ", first.identity.node_id);
     if (!directory_ids.insert(identity.directory_id.ToString()).second)
       return refuse(": another log directory has its directory.id, ", identity.directory_id.ToString());
     for (const TopicPartition& partition : log_dir.partitions) {

@@ -31,16 +31,17 @@ absl::StatusOr<LogSubdirectory> ParseLogSubdirectory(const LogDirectoryConfig& c
   const absl::StatusOr<TopicPartition> partition = ParsePartitionDirectoryName(future ? Unmarked(name) : name);
   if (!partition.ok())
     return absl::FailedPreconditionError(absl::StrCat(config.log_dir.string(), ": ", partition.status().message(),
-                                                      "; nothing but partitions may lie in a log directory"));
+                                                      "; a log directory may contain only partition directories"));
   return LogSubdirectory{future ? Kind::kFuture : Kind::kPartition, *partition};
 }
 
 absl::Status CheckIdentityOfLogDir(const LogDirectoryConfig& config, const MetaProperties& found, bool is_empty) {
   const auto refuse = [&](const auto&... what) {
-    return absl::FailedPreconditionError(absl::StrCat(config.log_dir.string(), ": meta.properties is of ", what...));
+    return absl::FailedPreconditionError(
+        absl::StrCat(config.log_dir.string(), ": meta.properties belongs to ", what...));
   };
   const auto remedy = [is_empty](const char* with_partitions) {
-    return is_empty ? "; there is no partition in it: without that file it would be taken" : with_partitions;
+    return is_empty ? "; the log dir has no partitions, so it could be used without that file" : with_partitions;
   };
 
   // Checked even without partitions: a broker's disk has none between its formatting and its first use.

@@ -52,7 +52,7 @@ bool RecordCursor::Next() {
   }
   ByteCursor outer(rest_);
   const int32_t length = outer.ZigzagVarint();
-  if (outer.failed()) return Corrupt("its length is cut or too long");
+  if (outer.failed()) return Corrupt("its length field is incomplete or too long");
   const ByteSpan body = outer.Bytes(length);
   if (outer.failed()) return Corrupt(absl::StrCat("length ", length, " with ", outer.remaining(), " bytes left"));
 

@@ -35,7 +35,7 @@ absl::Status RecordScan::Read(ByteSpan piece) {
 }
 
 absl::Status RecordScan::Finish() const {
-  if (seen_ != batch_.record_count() || skip_ > 0) return Corrupt("it is cut");
+  if (seen_ != batch_.record_count() || skip_ > 0) return Corrupt("it is incomplete");
   return absl::OkStatus();
 }
 

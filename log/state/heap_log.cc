@@ -115,9 +115,10 @@ absl::Status HeapLog::Read(absl::string_view content, Visitor visit) {
     end += kEntryHeadBytes + records->size();
   }
   if (const std::optional<size_t> next = FindEntry(content, end))
-    return absl::DataLossError(absl::StrCat(path_.native(), " is damaged from byte ", end, " to ", *next,
-                                            "; bring it back from a copy, or keep only what was stored before the ",
-                                            "damage: truncate -s ", end, " ", path_.native()));
+    return absl::DataLossError(
+        absl::StrCat(path_.native(), " is damaged from byte ", end, " to ", *next,
+                     "; restore the file from a backup, or keep only what was stored before the ",
+                     "damage: truncate -s ", end, " ", path_.native()));
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<File> file, io_.Open(path_, OpenMode::kReadWrite));
   if (end < content.size()) SLIP_RETURN_IF_ERROR(file->Truncate(end));
   file_ = std::move(file);

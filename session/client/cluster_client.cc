@@ -213,9 +213,9 @@ bool ClusterClient::MetadataIsOverdue() const {
 // SASL.
 absl::Status ClusterClient::Explain(const Connection& connection, absl::Status why) const {
   if (!metadata_.brokers.empty() || !connection.closed_unserved()) return why;
-  return {why.code(), absl::StrCat("broker ", connection.endpoint().ToString(),
-                                   " closed the connection before it told anything of the cluster: ",
-                                   WhatItMayWant(config_.security))};
+  return {why.code(),
+          absl::StrCat("broker ", connection.endpoint().ToString(),
+                       " closed the connection before sending metadata: ", WhatItMayWant(config_.security))};
 }
 
 void ClusterClient::NoteFailure(const Endpoint& endpoint, const absl::Status& why) {

@@ -83,12 +83,12 @@ absl::StatusOr<int16_t> Connection::VersionFor(ApiKey key, int16_t version_min, 
   const int16_t version = std::min(offered.max, version_max);
   const VersionRange& controllers_only = versions_[static_cast<size_t>(ApiKey::kControllerRegistration)];
   if (key == ApiKey::kMetadata && offered.max < offered.min && controllers_only.max >= 0)
-    return absl::UnimplementedError(
-        absl::StrCat("broker ", endpoint_.ToString(), ": this port belongs to a KRaft controller: name a broker's"));
+    return absl::UnimplementedError(absl::StrCat("broker ", endpoint_.ToString(),
+                                                 ": this port belongs to a KRaft controller: use a broker's port"));
   if (version < std::max(offered.min, version_min))
     return absl::UnimplementedError(absl::StrCat(
         "broker ", endpoint_.ToString(), ": no common version of ", ApiKeyName(key), " (it offers ",
-        VersionsText(offered.min, offered.max), ", we know ", VersionsText(version_min, version_max), ")"));
+        VersionsText(offered.min, offered.max), ", Slipstream supports ", VersionsText(version_min, version_max), ")"));
   return version;
 }
 
@@ -292,7 +292,7 @@ absl::Status Connection::Lost(absl::string_view doing, const boost::system::erro
   std::string refused = served_ ? "" : ExplainTlsRefusal(error);
   // Java brokers call a certificate that is missing a bad one.
   if (!refused.empty() && !config_.security.tls.has_certificate())
-    refused = "it wants a certificate of ours: name one in ssl.keystore.location";
+    refused = "it requires a client certificate: set ssl.keystore.location";
   if (!refused.empty()) return Fail(absl::UnauthenticatedError(refused));
   closed_unserved_ = !served_;
   return Fail(absl::UnavailableError(absl::StrCat(doing, ": ", error.message())));
@@ -361,7 +361,7 @@ void Connection::CheckDeadline(std::chrono::milliseconds timeout) {
 
   const auto waited = std::chrono::ceil<std::chrono::milliseconds>(std::max(due_at_, renewed_at_) - renewed_at_);
   std::string why = absl::StrCat("no response within ", waited.count(), " ms");
-  if (progress_.moved_bytes() > 0) absl::StrAppend(&why, ": the connection only trickles");
+  if (progress_.moved_bytes() > 0) absl::StrAppend(&why, ": the connection transfers data too slowly");
   (void)Fail(absl::DeadlineExceededError(why));
 }
 

@@ -103,7 +103,7 @@ asio::awaitable<absl::Status> Connection::ExchangeSasl(BegunLogin& login) {
   SaslHandshakeResponse offered;
   SLIP_CO_RETURN_IF_ERROR(co_await Call(handshake, offered));
   if (offered.error_code == KafkaError::kIllegalSaslState)
-    co_return absl::UnauthenticatedError(absl::StrCat("this port wants no SASL: set security.protocol to ",
+    co_return absl::UnauthenticatedError(absl::StrCat("this port does not use SASL: set security.protocol to ",
                                                       config_.security.uses_tls() ? "SSL" : "PLAINTEXT",
                                                       ", or name another listener"));
   if (offered.error_code != KafkaError::kNone)

@@ -36,7 +36,8 @@ std::string WhatItMayWant(const SecurityConfig& security) {
   if (security.protocol == SecurityProtocol::kPlaintext)
     return "does this port want TLS or SASL? Set security.protocol in " + security.written_in;
   if (security.protocol == SecurityProtocol::kSsl)
-    return "does it want a certificate of ours (ssl.keystore.location), or SASL (security.protocol=SASL_SSL in " +
+    return "does this port require a client certificate (ssl.keystore.location), or SASL (security.protocol=SASL_SSL "
+           "in " +
            security.written_in + ")?";
   return "is security.protocol right for this port? Set it in " + security.written_in;
 }

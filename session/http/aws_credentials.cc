@@ -138,7 +138,8 @@ absl::StatusOr<AwsCredentials> KeysOfProfile(const AwsFiles& files, const std::s
     const AwsRole role{profile["role_arn"], profile["role_session_name"], profile["external_id"],
                        FindAwsRegion(name, outside), EndpointOfProfile(files, name, "sts", outside)};
     if (!profile["mfa_serial"].empty())
-      return absl::UnauthenticatedError(absl::StrCat(origin, " has mfa_serial, but nobody can type a code here"));
+      return absl::UnauthenticatedError(
+          absl::StrCat(origin, " has mfa_serial, but Slipstream cannot prompt for an MFA code"));
     if (const std::string file = profile["web_identity_token_file"]; !file.empty())
       return AssumeRoleWithToken(role, file, outside);
     const absl::StatusOr<AwsCredentials> source =

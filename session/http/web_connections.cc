@@ -162,7 +162,8 @@ absl::StatusOr<WebTransferResponse> WebConnections::Send(const WebTransfer& tran
   const bool is_upload = run.sent_bytes >= kSlowestBytesPerSecond;
   if (code == CURLE_ABORTED_BY_CALLBACK && !stop_.load()) {
     if (is_upload) stalled_uploads_ = std::min(stalls + 1, kRateHalvingsMax);
-    return absl::UnavailableError(absl::StrCat("almost no byte has moved for ", stall_max_.count(), " ms or more"));
+    return absl::UnavailableError(
+        absl::StrCat("almost no data was transferred for ", stall_max_.count(), " ms or more"));
   }
   if (code == CURLE_OK && is_upload && std::chrono::steady_clock::now() - began_at < stall_max_) stalled_uploads_ = 0;
   if (code == CURLE_WRITE_ERROR) return absl::UnavailableError("the response is malformed or longer than expected");

@@ -229,7 +229,7 @@ class GssapiExchange final : public SaslExchange {
 
   absl::StatusOr<std::string> First() override { return std::move(first_); }
   absl::StatusOr<std::string> Next(absl::string_view from_broker) override {
-    if (step_ == Step::kProving) return Prove(from_broker, "the broker does not prove who it is");
+    if (step_ == Step::kProving) return Prove(from_broker, "the broker failed mutual authentication");
     if (step_ == Step::kOffered) return Decline(from_broker);
     step_ = Step::kDone;
     return "";
@@ -264,7 +264,7 @@ class GssapiExchange final : public SaslExchange {
     if (GSS_ERROR(major)) return absl::DataLossError(absl::StrCat("GSSAPI: ", GssReason(major, minor)));
     if (offer.empty() || (offer.front() & kNoSecurityLayer) == 0)
       return absl::UnauthenticatedError(
-          "it wants Kerberos to protect the connection's bytes, which Kafka leaves to TLS");
+          "the broker requires a Kerberos security layer, which is not supported: Kafka uses TLS for that");
     constexpr std::array<char, 4> kChoice = {kNoSecurityLayer, 0, 0, 0};
     gss_buffer_desc choice = GssView({kChoice.data(), kChoice.size()});
     major = Krb().gss_wrap(&minor, context_, 0, GSS_C_QOP_DEFAULT, &choice, nullptr, &reply);

@@ -42,8 +42,8 @@ class Login::Renewer : public std::enable_shared_from_this<Renewer> {
     if (const absl::Status started = Start(); !started.ok()) return started;
     if (!changed_.wait_until(lock, deadline, [this] { return credential_ != nullptr || !error_.ok(); }))
       return absl::UnavailableError(absl::StrCat("no ", source.kind,
-                                                 " for the login yet: the token endpoint, KDC or source of keys is "
-                                                 "silent, not the broker; slipstream doctor names it"));
+                                                 " for the login yet: the token endpoint, KDC or AWS credentials "
+                                                 "provider has not responded; run slipstream doctor to see which"));
     if (credential_ != nullptr && std::chrono::steady_clock::now() < usable_until_) return credential_;
     if (!error_.ok()) return error_;
     return absl::UnavailableError(absl::StrCat(credential_->description, " has expired, and there is no new one yet"));

@@ -140,7 +140,7 @@ absl::StatusOr<std::string> ReadEndpointCertificates(const LoginSettings& settin
 absl::StatusOr<LoginSource> ReadOauthClient(const LoginSettings& settings, const std::string& url) {
   SLIP_RETURN_IF_ERROR(settings.jaas_status);
   if (const size_t host_at = url.find("//") + 2; url.find('@') < url.find('/', host_at))
-    return WrongSetting(kTokenUrl, " has a user in it: write the client's id and secret as settings of their own");
+    return WrongSetting(kTokenUrl, " contains a user name: put the client's id and secret into their own settings");
   // The grant client_credentials would log in as another user.
   for (const char* const grant :
        {"oauth.refresh.token", "oauth.password.grant.username", "oauth.access.token", "oauth.access.token.location"})
@@ -251,7 +251,7 @@ absl::StatusOr<SaslConfig> ReadSaslConfig(const SecurityProperties& properties) 
                               properties.Find("sasl.kerberos.service.name") || properties.Find("sasl.kerberos.keytab");
   if (mechanism.empty() && names_kerberos) mechanism = "GSSAPI";
   if (mechanism.empty())
-    return WrongSetting("sasl.mechanism is missing: ", kSaslMechanismNames, ", as the brokers have it");
+    return WrongSetting("sasl.mechanism is missing: ", kSaslMechanismNames, ", whichever the brokers have enabled");
   SaslConfig sasl;
   SLIP_ASSIGN_OR_RETURN(sasl.mechanism, ParseSaslMechanism(mechanism));
   std::optional<LoginSource> source;

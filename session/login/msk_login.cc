@@ -75,7 +75,8 @@ absl::StatusOr<Credential> FetchMskKeys(const MskClient& client, const AwsOutsid
     std::string region = RegionOfMskHost(host);
     if (region.empty()) region = own_region;
     if (region.empty())
-      return absl::UnauthenticatedError("its name does not tell the AWS region: set AWS_REGION in the environment");
+      return absl::UnauthenticatedError(
+          "the broker's host name contains no AWS region: set AWS_REGION in the environment");
     const auto now = std::chrono::system_clock::now();
     if (is_bearer) return MakeBearerExchange(MskBearerToken(keys, region, now), {});
     return std::make_unique<MskExchange>(Secret(MskDocument(keys, region, host, now)));
@@ -98,7 +99,8 @@ LoginSource MskLogin(MskClient client) {
       .advice = "check that their IAM policy allows kafka-cluster:Connect for this cluster, and this machine's clock",
       .fetch = [client = std::move(client)](
                    const std::atomic<bool>& stop) { return FetchMskKeys(client, SystemAwsOutside(stop)); },
-      .how_to_allow = "Amazon MSK takes no ACLs for this login: allow it in the IAM policy of its role or user"};
+      .how_to_allow =
+          "Amazon MSK ignores ACLs for IAM logins: grant the permission in the IAM policy of the role or user"};
 }
 
 std::string RegionOfMskHost(absl::string_view host) {

@@ -211,17 +211,18 @@ void BatchSender::Settle(Request& request) {
       Outcome& outcome = parts[i].outcome.emplace(partition.error_code, partition.base_offset, std::move(why));
       // The log may have lost confirmed batches. A retry would be accepted, and leave a hole before it.
       if (config_.owner_finds_position && outcome.why == kLacksEarlierBatches)
-        outcome = {KafkaError::kOutOfOrderSequenceNumber, {}, "it lacks the records before this batch"};
+        outcome = {KafkaError::kOutOfOrderSequenceNumber, {}, "the partition lacks the records before this batch"};
       const bool names_time = NamesTime(partition);
       const bool is_new_time =
           partition.log_append_time_ms != RecordBatchView(batches[i].records.bytes).max_timestamp();
       if (config_.owner_finds_position && names_time && !is_new_time && !parts[i].may_be_appended)
-        outcome = {KafkaError::kOutOfOrderSequenceNumber, {}, "it has other records with these sequence numbers"};
+        outcome = {
+            KafkaError::kOutOfOrderSequenceNumber, {}, "the partition has other records with these sequence numbers"};
       if (config_.keeps_timestamps && names_time && is_new_time)
         outcome = {KafkaError::kInvalidConfig,
                    {},
-                   "the topic has message.timestamp.type=LogAppendTime, which overwrites the records' timestamps: "
-                   "set it to CreateTime. Records that it has stamped so do not count as copies: if source and target "
+                   "the topic has message.timestamp.type=LogAppendTime, which overwrites the records' timestamps: set "
+                   "it to CreateTime. Records with overwritten timestamps do not count as copied: if source and target "
                    "are not swapped, delete the topic at the target to copy it again"};
       ++i;
     }

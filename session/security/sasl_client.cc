@@ -92,7 +92,7 @@ absl::Status SaslClient::VerifyScram(absl::string_view from_broker) const {
   SLIP_ASSIGN_OR_RETURN(const std::string signature, ScramAttribute(from_broker, 'v'));
   std::string binary;
   if (!absl::Base64Unescape(signature, &binary) || binary != server_signature_)
-    return absl::UnauthenticatedError("it does not know the password itself: this is another server");
+    return absl::UnauthenticatedError("the server's SCRAM signature is wrong, so it may not be the real broker");
   return absl::OkStatus();
 }
 

@@ -66,8 +66,8 @@ absl::Status TrustCertificates(const TlsConfig& config, TlsRole role, SSL_CTX* c
   if (!is_text && config.truststore_location.empty()) {
     if (role != TlsRole::kClient)
       return absl::InvalidArgumentError(
-          "ssl.truststore.location is missing: ssl.client.auth asks clients for a certificate, and any from one of the "
-          "system's CAs, so from anybody, would do. Name the file with the CA of your clients");
+          "ssl.truststore.location is missing: without it, ssl.client.auth would accept any client certificate from a "
+          "CA that the system trusts. Set it to the file with the CA of your clients");
     SSL_CTX_set_default_verify_store(context);
     const SystemCas cas = FindSystemCas();
     if (cas.file != nullptr) SSL_CTX_load_verify_file(context, cas.file);
@@ -109,7 +109,7 @@ absl::Status PresentCertificate(const TlsConfig& config, SSL_CTX* context) {
   if (store.certificates.empty()) return CertificateFileError(source, "has no certificate in it");
   if (store.key == nullptr)
     return CertificateFileError(source,
-                                "no key is there: put it into the same file, or name its own with ssl.key.location");
+                                "the private key is missing: put the key into the same file, or set ssl.key.location");
   if (!OrderChain(store)) return CertificateFileError(source, "certificate and key do not belong together");
   const bool used = SSL_CTX_use_certificate(context, store.certificates.front().get()) == 1 &&
                     SSL_CTX_use_PrivateKey(context, store.key.get()) == 1;
@@ -200,7 +200,7 @@ absl::StatusOr<TlsContext> TlsContextOfServer(const TlsConfig& config, TlsRole r
   absl::StatusOr<TlsContext> context = BuildContext(config, role);
   if (!context.ok() && keeps_old) {
     found->unusable = std::move(stamps);
-    on_trouble(Annotate(context.status(), "connections go on with the certificate from before"));
+    on_trouble(Annotate(context.status(), "connections keep using the previous certificate"));
     return found->context;
   }
   if (!context.ok()) return context;

@@ -241,7 +241,7 @@ asio::awaitable<absl::Status> TlsStream::Accept() {
   SSL_set_accept_state(ssl_.get());
   const absl::Status accepted = co_await Handshake();
   if (absl::IsUnavailable(accepted) && BIO_number_read(SSL_get_rbio(ssl_.get())) == 0)
-    co_return absl::CancelledError("it left before the TLS handshake");
+    co_return absl::CancelledError("the client disconnected before the TLS handshake");
   co_return accepted;
 }
 
@@ -346,8 +346,7 @@ bool IsTlsError(const boost::system::error_code& error) { return error.category(
 std::string ExplainTlsRefusal(const boost::system::error_code& error) {
   if (!IsTlsError(error)) return "";
   switch (ERR_GET_REASON(static_cast<unsigned long>(static_cast<unsigned int>(error.value())))) {
-    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-      return "it wants a certificate of ours: name one in ssl.keystore.location";
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED: return "it requires a client certificate: set ssl.keystore.location";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
@@ -356,7 +355,7 @@ std::string ExplainTlsRefusal(const boost::system::error_code& error) {
     case SSL_R_TLSV1_ALERT_ACCESS_DENIED:
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
       return absl::StrCat("it refuses our certificate (", error.message(),
-                          "): name one in ssl.keystore.location that its truststore knows");
+                          "): set ssl.keystore.location to a certificate that the broker trusts");
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return "our certificate has expired: renew the one in ssl.keystore.location";
     default: return "";

@@ -53,7 +53,7 @@ absl::StatusOr<std::unique_ptr<ConnectionTable::Place>> ConnectionTable::Admit(L
   const int32_t per_ip_max = special == limits_.per_ip_override.end() ? limits_.per_ip_max : special->second;
   const auto of_ip = of_ip_.find(ip);
   if ((of_ip == of_ip_.end() ? 0 : of_ip->second.connections) >= per_ip_max)
-    return Refused(ip, "it has ", per_ip_max, " already, the most allowed (max.connections.per.ip)");
+    return Refused(ip, "it has ", per_ip_max, " connections already, the most allowed (max.connections.per.ip)");
   const auto known = listener.addresses_.find(ip);
   const size_t own = known == listener.addresses_.end() ? 0 : known->second.size();
   const auto free_one_of = [&](const Listener* only) {
@@ -62,10 +62,11 @@ absl::StatusOr<std::unique_ptr<ConnectionTable::Place>> ConnectionTable::Admit(L
     return place != nullptr;
   };
   if (listener.connections_ >= static_cast<size_t>(listener.limits_.connections_max) && !free_one_of(&listener))
-    return Refused(ip, "all ", listener.connections_, " of this listener are busy, the most allowed (max.connections)");
+    return Refused(ip, "all ", listener.connections_,
+                   " connections of this listener are busy, the most allowed (max.connections)");
   if (connections_ >= connections_max_ && !free_one_of(nullptr) && !listener.limits_.is_of_brokers)
     return Refused(ip, "all ", connections_,
-                   " are busy, the most allowed (max.connections, and half of the open files)");
+                   " connections are busy, the most allowed (max.connections, and half of the open files)");
   return std::unique_ptr<Place>(new Place(listener, ip, std::move(close), now));
 }
 

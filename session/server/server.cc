@@ -159,7 +159,7 @@ void Server::Report(const absl::Status& why) {
   if (now - reports_since_ >= kReportsPeriod) {
     if (unreported_ > 0)
       config_.on_error(
-          absl::ResourceExhaustedError(absl::StrCat(unreported_, " more connections were closed for such reasons")));
+          absl::ResourceExhaustedError(absl::StrCat(unreported_, " more connections were closed for similar reasons")));
     reports_since_ = now;
     reported_ = unreported_ = 0;
   }

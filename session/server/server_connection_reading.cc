@@ -135,8 +135,8 @@ asio::awaitable<void> ServerConnection::WaitForRoom(ProduceRoom::Request request
 
     if (room_->ShouldReportWait(last_progress_)) {
       const absl::Status shortage = absl::ResourceExhaustedError(
-          absl::StrCat("large requests wait for memory, of which they share ", config_.produce_room->bytes_max() >> 20,
-                       " MiB; look for slow clients or a slow disk"));
+          absl::StrCat("large requests are waiting for space in their shared buffer of ",
+                       config_.produce_room->bytes_max() >> 20, " MiB; look for slow clients or a slow disk"));
       asio::dispatch(server_, [on_error = config_.on_error, shortage] { on_error(shortage); });
     }
 
@@ -157,10 +157,10 @@ void ServerConnection::CloseIfTooSlow(std::chrono::steady_clock::time_point now)
   if (!arrival_.IsTooSlow(now) || !room_->KeepsOthersWaiting()) return;
   if (BytesInSocket() > 0) return;  // this thread is late, not the client
 
-  why_closed_ = absl::ResourceExhaustedError(
-      absl::StrCat("closed, because others wait for the memory of its unfinished request of ", request_bytes_,
-                   " bytes; a client must then send ", RequestArrival::kStepBytes >> 10, " KiB in ",
-                   RequestArrival::kStepMax.count(), " s"));
+  why_closed_ = absl::ResourceExhaustedError(absl::StrCat(
+      "closed, because other clients are waiting for the memory held by this client's unfinished request of ",
+      request_bytes_, " bytes; a client must then send ", RequestArrival::kStepBytes >> 10, " KiB in ",
+      RequestArrival::kStepMax.count(), " s"));
   CloseSocket();
 }
 

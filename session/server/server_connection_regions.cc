@@ -119,7 +119,7 @@ asio::awaitable<absl::Status> ServerConnection::SendRegion(const FileRegion& reg
     // The response's size is already sent, so the connection has to be closed (LOG-152).
     if (sent == 0)
       co_return absl::DataLossError(absl::StrCat(region.file->path().string(), ": ends at byte ", at, ", ", left,
-                                                 " bytes before what was to be sent"));
+                                                 " bytes before the end of the records being sent"));
     if (sent > 0) left -= static_cast<uint64_t>(sent);
     if (left == 0) break;
     const absl::Status writable = co_await WaitWritable();
@@ -144,7 +144,8 @@ asio::awaitable<absl::Status> ServerConnection::SendCopied(const FileRegion& reg
     if (!read.ok()) co_return read.status();
     SLIP_CO_RETURN_IF_ERROR(CheckNotTruncated(region));
     if (*read < part.size())
-      co_return absl::DataLossError(absl::StrCat(region.file->path().string(), ": shorter than what was to be sent"));
+      co_return absl::DataLossError(
+          absl::StrCat(region.file->path().string(), ": the file ends before the end of the records being sent"));
     done += part.size();
     const absl::Status sent = co_await SendBytes(part, more_follows || done < region.bytes);
     if (!sent.ok()) co_return sent;

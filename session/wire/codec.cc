@@ -70,7 +70,7 @@ absl::StatusOr<RequestHeader> DecodeRequestHeader(ByteCursor& cursor) {
   if (flexible_from && header.version >= *flexible_from) SkipTaggedFields(cursor);
   if (cursor.failed())
     return absl::DataLossError(absl::StrCat("request header of ", ApiKeyName(header.api_key), " v", header.version,
-                                            " at byte ", cursor.position(), ": malformed or cut"));
+                                            " at byte ", cursor.position(), ": malformed or incomplete"));
   return header;
 }
 
@@ -86,7 +86,7 @@ absl::Status ForwardResponseInto(ByteSpan received, int32_t expected_correlation
                                  EncodedFrame& frame) {
   ByteCursor cursor(received);
   if (cursor.Int32() != expected_correlation_id || cursor.failed())
-    return absl::DataLossError("the response to a forwarded request belongs to another one");
+    return absl::DataLossError("the response to a forwarded request has the wrong correlation id");
   wire_internal::BeginResponse(frame, /*flexible_header=*/false, correlation_id);
   const ByteSpan rest = received.subspan(cursor.position());
   frame.bytes.insert(frame.bytes.end(), rest.begin(), rest.end());
@@ -131,7 +131,8 @@ absl::Status ReadResponseHeader(ByteCursor& cursor, bool flexible_header, int32_
         absl::StrCat(message_name, ": correlation id ", correlation_id, " instead of ", expected_correlation_id));
   if (flexible_header) SkipTaggedFields(cursor);
   if (cursor.failed())
-    return absl::DataLossError(absl::StrCat(message_name, " header at byte ", cursor.position(), ": malformed or cut"));
+    return absl::DataLossError(
+        absl::StrCat(message_name, " header at byte ", cursor.position(), ": malformed or incomplete"));
   return absl::OkStatus();
 }
 

@@ -50,7 +50,7 @@ Decoder::TagHead Decoder::ReadTagHead(int64_t last_tag) {
   TagHead head;
   head.tag = cursor_.UnsignedVarint();
   head.size = cursor_.UnsignedVarint();
-  if (static_cast<int64_t>(head.tag) <= last_tag) FailWith("tags do not rise");
+  if (static_cast<int64_t>(head.tag) <= last_tag) FailWith("tagged fields are not in ascending order");
   if (head.size > cursor_.remaining()) FailWith("tagged field beyond the end");
   if (!cursor_.failed()) head.remaining_after = cursor_.remaining() - head.size;
   return head;

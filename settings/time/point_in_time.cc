@@ -182,16 +182,16 @@ absl::StatusOr<Timestamp> ParseDayAndTime(absl::string_view text, const std::str
     if (local.kind != absl::TimeZone::TimeInfo::UNIQUE)
       return absl::InvalidArgumentError(
           absl::StrCat(quoted, local.kind == absl::TimeZone::TimeInfo::REPEATED ? " happened twice" : " never happened",
-                       " in this time zone, since the clocks were set; add the offset from UTC, as in '", time, " ",
+                       " in this time zone, because of a clock change; add the offset from UTC, as in '", time, " ",
                        absl::FormatTime("%Ez", local.pre, *local_zone), "'"));
     return Timestamp{absl::ToUnixMillis(local.pre) + absl::ToUnixMillis(parsed) % 1000};
   }
   for (const absl::string_view name : kAmbiguousZones)
     if (absl::EndsWith(time, absl::StrCat(" ", name)))
       return absl::InvalidArgumentError(absl::StrCat(
-          quoted, " has the zone ", name, ", which means several; write the offset from UTC instead, such as +05:30"));
+          quoted, " has the zone ", name, ", which is ambiguous; write the offset from UTC instead, such as +05:30"));
   return absl::InvalidArgumentError(absl::StrCat(quoted,
-                                                 " is no time such as '2026-12-22 14:29', '2026-12-22 14:29:30 "
+                                                 " is not a time such as '2026-12-22 14:29', '2026-12-22 14:29:30 "
                                                  "+01:00', 'yesterday 14:00 Europe/Berlin' or '2h ago'"));
 }
 

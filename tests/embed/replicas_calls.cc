@@ -255,7 +255,7 @@ void AppendsEndWhenTheBrokerCloses(std::unique_ptr<Replicas> leader, const Repli
 void AnErrorInsideIsReported(Replicas::Options options, const std::string& leader, int32_t threads) {
   std::atomic<bool> reported{false};
   options.on_notice = [&](const std::string& text) {
-    if (text.find("an error inside has ended this broker's replicas") != text.npos) reported = true;
+    if (text.find("an internal error has stopped this broker's replicas") != text.npos) reported = true;
   };
   options.leader_threads = threads;
   std::unique_ptr<Replicas> broker;

@@ -227,7 +227,7 @@ TEST_F(FailingDiskTest, Log143_Inv23_TheOtherDirectoriesRunOnWithWhatIsNew) {
   for (const auto& [number, partition] : topic.partitions) Append(*partition, 1);
   Create("t2", 1);
   RunUntil([&] {
-    return Told("t2-0: not copied, as a copy may lie in a log dir that is offline") &&
+    return Told("t2-0: not copied, because the partition may already be in a log dir that is offline") &&
            follower_->Snapshot().failed == 3;
   });
   RunUntil([&] { return follower_->Snapshot().records == 12 + 1 + 2; });

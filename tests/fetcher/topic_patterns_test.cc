@@ -89,7 +89,7 @@ TEST(TopicPatterns, AMissNamesABoundedNumberOfTopics) {
   for (int i = 100; i < 200; ++i) topics.offered.push_back(absl::StrCat("t", i));
   EXPECT_THAT(Misses({"shipping"}, topics), ElementsAre(HasSubstr("there are t100, t101, t102, t103, t104, t105, t106, "
                                                                   "t107, t108, t109 and 90 more")));
-  EXPECT_THAT(Misses({"shipping"}, {}), ElementsAre(HasSubstr("the cluster shows this client none")));
+  EXPECT_THAT(Misses({"shipping"}, {}), ElementsAre(HasSubstr("the cluster lists no topics")));
 }
 
 TEST(TopicPatterns, ErrorsNameThePattern) {

@@ -109,7 +109,7 @@ TEST_F(LogManagerTest, Log55_DirectoriesOfOneNodeShareItsClusterAndHaveIdsOfThei
   EXPECT_TRUE(TryOpen().ok()) << "it holds nothing, so it may join";
   ASSERT_TRUE(manager_->Close().ok());
   std::ofstream(Dir("a") / "meta.properties") << "version=1\ncluster.id=" << cluster << "\nnode.id=9\n";
-  EXPECT_THAT(std::string(TryOpen().message()), HasSubstr("is of node"));
+  EXPECT_THAT(std::string(TryOpen().message()), HasSubstr("belongs to node"));
 }
 
 TEST_F(LogManagerTest, Log36_APartitionInTwoDirectoriesStopsTheStart) {

@@ -166,12 +166,12 @@ TEST_F(LogRecoveryTest, Inv18_WhatIsRemovedIsToldOf) {
   std::filesystem::resize_file(FilePath(2, kLogSuffix), kBatchBytes);
   Open({.recovery_point = Offset{2}});
   EXPECT_THAT(log_->load_notices(),
-              ElementsAre(HasSubstr("00000000000000000002.log: ends at offset 3, and the next segment begins at 4: it "
-                                    "lost its end, and 2 later segments are removed")));
+              ElementsAre(HasSubstr("00000000000000000002.log: ends at offset 3, and the next segment begins at 4: "
+                                    "the end of this segment is missing, so 2 later segments are removed")));
   std::filesystem::resize_file(FilePath(2, kLogSuffix), kBatchBytes - 1);
   Open({.recovery_point = Offset{2}});
   EXPECT_THAT(log_->load_notices(),
-              ElementsAre(HasSubstr(absl::StrCat("no sound batch at byte 0 of ", kBatchBytes - 1))));
+              ElementsAre(HasSubstr(absl::StrCat("no valid batch at byte 0 of ", kBatchBytes - 1))));
 }
 
 TEST_F(LogRecoveryTest, Inv18_ALostEndIsFoundInACompactedLogToo) {

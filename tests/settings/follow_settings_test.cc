@@ -103,7 +103,7 @@ TEST_F(FollowSettingsTest, WhatIsMissingIsNamedAsAFlagAndAsASetting) {
 // A copy into a broker's own log dirs would damage it.
 TEST_F(FollowSettingsTest, ABrokersOwnFileDoesNotSayWhereTheCopyLies) {
   EXPECT_THAT(ErrorOf(absl::StrCat("node.id=1\n", kWhole)),
-              AllOf(HasSubstr("those of a broker"), HasSubstr("--log-dir")));
+              AllOf(HasSubstr("names a broker's directories"), HasSubstr("--log-dir")));
   options_.given["--log-dir"] = {"/copy"};
   EXPECT_EQ(ErrorOf(absl::StrCat("node.id=1\n", kWhole)), "");
 }

@@ -54,8 +54,8 @@ TEST(Paths, LogDirsLieSideBySide) {
   EXPECT_EQ(MistakeIn({a, b, a + "b"}), "");
   EXPECT_THAT(MistakeIn({a, b, a + "/"}), HasSubstr("a/' is named twice"));
   EXPECT_THAT(MistakeIn({a, b + "/../a"}), HasSubstr("named twice"));
-  EXPECT_THAT(MistakeIn({a + "/c", a}), HasSubstr("side by side"));
-  EXPECT_THAT(MistakeIn({a, a + "/c"}), HasSubstr("side by side"));
+  EXPECT_THAT(MistakeIn({a + "/c", a}), HasSubstr("are nested"));
+  EXPECT_THAT(MistakeIn({a, a + "/c"}), HasSubstr("are nested"));
 }
 
 }  // namespace

@@ -167,7 +167,8 @@ TEST_F(PropertiesTest, AllUnknownNamesAreToldAtOnce) {
 
 TEST_F(PropertiesTest, LinesOfOtherKindsOfFilesAreToldFromMisspeltNames) {
   for (const char* line : {"; ours", "// ours", "[copy]", "{", "- x"})
-    EXPECT_THAT(ErrorOf(line), AllOf(HasSubstr("line 1: '"), HasSubstr("begins no setting: KEY=VALUE"))) << line;
+    EXPECT_THAT(ErrorOf(line), AllOf(HasSubstr("line 1: '"), HasSubstr("is not the start of a setting: KEY=VALUE")))
+        << line;
   EXPECT_THAT(ErrorOf("--fetch.bytes=1"), HasSubstr("did you mean 'fetch.bytes'?"));
 }
 
@@ -178,7 +179,7 @@ TEST_F(PropertiesTest, LinesBehindASecretAreNotShown) {
   for (const char* setting : {"ssl.keystore.key", "sasl.jaas.config", "ssl.keystore.kye"}) {
     const std::string error = ErrorOf(
         absl::StrCat("threads=1\n", setting, "=-----BEGIN PRIVATE KEY-----\nMIIEcanary+/\ncanary\"x;==\nbites=1"));
-    EXPECT_THAT(error, AllOf(HasSubstr("line 3: this is no setting"), HasSubstr(absl::StrCat(setting, " (")),
+    EXPECT_THAT(error, AllOf(HasSubstr("line 3: this line is not a setting"), HasSubstr(absl::StrCat(setting, " (")),
                              HasSubstr("backslash"), Not(HasSubstr("canary"))));
   }
 }

@@ -42,14 +42,14 @@ TEST_P(ThrottledTopicsErrorTest, Rq04_ErrorsNameThePiece) {
 
 INSTANTIATE_TEST_SUITE_P(Table, ThrottledTopicsErrorTest,
                          ::testing::Values(BadText{"NoList", "orders", 1, "'orders': is not TOPIC=LIST"},
-                                           BadText{"EmptyList", "orders=", 1, "'orders=': lists nobody"},
+                                           BadText{"EmptyList", "orders=", 1, "'orders=': lists no replica"},
                                            BadText{"AnEmptyPieceAtTheEnd", "orders=*;", 1, "'': is not TOPIC=LIST"},
                                            BadText{"ATopicTwice", "orders=0:1;orders=1:1", 1,
                                                    "'orders=1:1': lists a topic for the second time"},
                                            BadText{"NoTopicName", "a b=*", 1, "'a b=*': "},
                                            BadText{"NoPair", "orders=7", 1, "PARTITION:BROKER"},
                                            BadText{"BrokersWithoutAReplicaId", "orders=0:1", -1,
-                                                   "without a replica.id"}),
+                                                   "replica.id is not set"}),
                          [](const auto& test) { return test.param.name; });
 
 }  // namespace

@@ -108,8 +108,10 @@ void MemberEngine::End(absl::string_view why) {
     has_ended_ = true;
     changed_.notify_all();
   }
-  engine().Notice({.severity = NoticeSeverity::kError,
-                   .text = absl::StrCat("this member has stopped reporting, so other brokers will lead: ", why)});
+  engine().Notice(
+      {.severity = NoticeSeverity::kError,
+       .text = absl::StrCat(
+           "this member has stopped reporting to the controller, so other brokers will lead its partitions: ", why)});
 }
 
 bool MemberEngine::IsInCallback() { return reporter_.IsCurrent() || engine().calls().IsCalling(); }

@@ -181,7 +181,7 @@ TEST_F(CFollower, WrongOptionsAreNamed) {
                                         {"orders-0 offset=-1", "needs an offset"},
                                         {"orders-0 offset=1 topic=x", "'topic=x' is damaged"},
                                         {"orders-0 offset=1 epoch=2:0 epoch=1:1", "'epoch=1:1' is damaged"},
-                                        {"orders-0 offset=1\norders-0 offset=2", "has another one too"}})
+                                        {"orders-0 offset=1\norders-0 offset=2", "two positions for this partition"}})
     EXPECT_ERROR(Start({.positions = positions}), SLIPSTREAM_INVALID_ARGUMENT, part);
   EXPECT_ERROR(Start({.positions = "orders-0 offset=1 cluster=other"}), SLIPSTREAM_REFUSED, "cluster other");
   EXPECT_ERROR(Start({.flags = SLIPSTREAM_DELIVER, .log_dirs = directory_.path()}), SLIPSTREAM_INVALID_ARGUMENT,

@@ -65,7 +65,7 @@ TEST_F(FetchLaneBadRecordsTest, GoodRecordsBeforeADamagedBatchAreWritten) {
     Serve({{{.partition = kP0, .records = damaged, .high_watermark = 5}}});
   }
   ASSERT_THAT(events_.failed, SizeIs(1));
-  EXPECT_THAT(std::string(events_.failed[0].why.message()), HasSubstr("records from offset 3 on stay damaged"));
+  EXPECT_THAT(std::string(events_.failed[0].why.message()), HasSubstr("records from offset 3 on are still damaged"));
   EXPECT_EQ(Progress(kP0)->LastKnownLag(), 2);
 }
 

@@ -318,7 +318,8 @@ TEST_F(FetchLaneResetTest, Ft41_ALeaderThatCannotTellItsEndsCutsNothingAndIsAske
   EXPECT_EQ(End(kP0), 10);
   EXPECT_THAT(events_.persisted, IsEmpty());
   EXPECT_THAT(events_.lost, IsEmpty());
-  EXPECT_THAT(events_.notices, ::testing::Contains(HasSubstr("says that its log lies from -1 to -1")));
+  EXPECT_THAT(events_.notices,
+              ::testing::Contains(HasSubstr("reports an invalid offset range for its log, from -1 to -1")));
 }
 
 class StraddlingBatchTest : public FetchLaneResetTest {

@@ -219,7 +219,7 @@ TEST_F(MoverTest, ALogThatBeginsBehindRemoteStorageIsNotMoved) {
   Append(*current_, 2, 1);
   Start();
   RunUntil(io_, [this] { return !unreadable_.empty(); });
-  EXPECT_EQ(unreadable_[0], "a log that begins behind remote storage is not moved");
+  EXPECT_EQ(unreadable_[0], "a log whose older segments are in remote storage cannot be moved");
   EXPECT_EQ(future_->log_end_offset(), Offset{0});
 }
 

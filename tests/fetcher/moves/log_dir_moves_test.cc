@@ -223,7 +223,8 @@ TEST_F(SlowMovesTest, Inv23_Pf33_AFutureLogOutlivesAStartWithoutTheDiskOfTheCurr
     return end == copy_dirs_[0].end() ? ErrnoToStatus(EIO, "open", path) : absl::OkStatus();
   };
   Follow(/*until_caught_up=*/false);
-  RunUntil([this] { return Told("t-0: not copied, as a copy may lie in a log dir that is offline"); });
+  RunUntil(
+      [this] { return Told("t-0: not copied, because the partition may already be in a log dir that is offline"); });
   EXPECT_TRUE(FutureIn(1));
   EXPECT_FALSE(follower_->moving()) << "nobody need wait for it";
   StopAndClose();

@@ -43,7 +43,7 @@ TEST(LogDirWishes, Ad01_ADirIsOneOfTheCopysHoweverItIsSpelled) {
   ASSERT_TRUE(wishes->ResolveAmong({"/data/a/", "/data/b"}).ok());
   EXPECT_EQ(wishes->DirFor({"x", 0}), "/data/a/");
   EXPECT_EQ(wishes->DirFor({"x", 1}), "/data/b");
-  EXPECT_EQ(wishes->ResolveAmong({"/data/a"}).message(), "'/data/b' is no log dir of this copy");
+  EXPECT_EQ(wishes->ResolveAmong({"/data/a"}).message(), "'/data/b' is not one of the configured log dirs");
 }
 
 }  // namespace

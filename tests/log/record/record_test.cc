@@ -128,7 +128,7 @@ INSTANTIATE_TEST_SUITE_P(
     All, BadRecordsTest,
     ::testing::Values(
         BadRecords{"count_negative", -1, "", "record count -1"},
-        BadRecords{"count_too_high", 2, "0e 00 00 00 01 02 61 00", "its length is cut"},
+        BadRecords{"count_too_high", 2, "0e 00 00 00 01 02 61 00", "its length field is incomplete"},
         BadRecords{"count_huge", 2147483647, "0e 00 00 00 01 02 61 00", "record 1 "},
         BadRecords{"count_too_low", 1, "0e 00 00 00 01 02 61 00 0e 00 00 02 01 02 61 00",
                    "8 bytes follow the last record"},

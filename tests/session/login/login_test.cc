@@ -115,7 +115,7 @@ TEST(LoginSettings, TheFilesOfOtherClientsAreUnderstood) {
   EXPECT_THAT(LoginOfFile({bearer, {url, "https://h/t"}, {"sasl.oauthbearer.client.id", "a"}}),
               HasSubstr("client.secret is missing"));
   EXPECT_THAT(LoginOfFile({bearer, {url, "https://a:canary@h/t"}}),
-              AllOf(HasSubstr("has a user"), Not(HasSubstr("canary"))));
+              AllOf(HasSubstr("contains a user name"), Not(HasSubstr("canary"))));
   EXPECT_THAT(LoginOfFile({{"sasl.kerberos.keytab", "/k"}}), HasSubstr("principal is missing"));
 }
 

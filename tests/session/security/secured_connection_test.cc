@@ -179,7 +179,7 @@ TEST_F(SecuredConnectionTest, AMechanismThatIsNotOfferedIsNamedWithTheOthers) {
   server_.sasl.mechanisms = {SaslMechanism::kScramSha256, SaslMechanism::kScramSha512};
   ExpectRefused("does not offer sasl.mechanism PLAIN, but SCRAM-SHA-256, SCRAM-SHA-512");
   server_.sasl.mechanisms = {};
-  ExpectRefused("wants no SASL: set security.protocol to PLAINTEXT");
+  ExpectRefused("does not use SASL: set security.protocol to PLAINTEXT");
 }
 
 TEST_F(SecuredConnectionTest, AClientMustAuthenticateBeforeItFetches) {
@@ -238,7 +238,7 @@ TEST_F(SecuredConnectionTest, AServerCanWantACertificateOfTheClient) {
   ShowCertificate("foreign");
   ExpectRefused("it refuses our certificate");
   client_.security.tls.certificate_location = client_.security.tls.key_location = "";
-  ExpectRefused("wants a certificate of ours: name one in ssl.keystore.location");
+  ExpectRefused("requires a client certificate: set ssl.keystore.location");
 }
 
 TEST_F(SecuredConnectionTest, ReplacedCertificateFilesCountForTheNextConnection) {

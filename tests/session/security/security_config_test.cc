@@ -99,7 +99,7 @@ TEST_F(SecurityConfigTest, ErrorsNameTheSettingAndTheRemedy) {
   EXPECT_THAT(ErrorOf({{"security.protocol", "TLS"}}), StartsWith("security.protocol = 'TLS' is none of PLAINTEXT"));
   EXPECT_THAT(tls("ssl.ca.location", "/none"), AllOf(StartsWith("ssl.truststore.location "), HasSubstr("/none")));
   EXPECT_THAT(tls("ssl.ca.location", File("ca.key")), HasSubstr("has no certificate"));
-  EXPECT_THAT(tls("ssl.keystore.location", File("client.pem")), HasSubstr("no key is there"));
+  EXPECT_THAT(tls("ssl.keystore.location", File("client.pem")), HasSubstr("the private key is missing"));
   EXPECT_THAT(tls("ssl.keystore.location", File("client.p12")), HasSubstr("is its password right?"));
   EXPECT_THAT(tls("ssl.keystore.location", File("password")), HasSubstr("neither PEM nor PKCS12"));
   EXPECT_THAT(tls("enable.ssl.certificate.verification", "false"), HasSubstr("ssl.ca.location"));

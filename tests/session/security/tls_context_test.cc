@@ -46,7 +46,7 @@ TEST_F(TlsContextTest, AServerGoesOnWhileItsFilesDoNotMatch) {
   };
   Replace("server.pem", "client.pem");
   for (int connections = 0; connections < 3; ++connections) EXPECT_EQ(next().value(), before);
-  EXPECT_THAT(troubles, ElementsAre(AllOf(StartsWith("connections go on with the certificate from before: "),
+  EXPECT_THAT(troubles, ElementsAre(AllOf(StartsWith("connections keep using the previous certificate: "),
                                           HasSubstr("certificate and key do not belong together"))));
   Replace("server.key", "client.key");
   EXPECT_NE(next().value(), before);

@@ -54,7 +54,8 @@ TEST_F(ConnectionTableTest, ABusyConnectionLosesItsPlaceOnlyAfterALongTime) {
   const auto listener = Listen();
   for (int i = 0; i < 2; ++i) places_[Connect(*listener, "10.0.0.1")]->BecomeBusy(now_);
   Connect(*listener, "10.0.0.2");
-  EXPECT_THAT(std::string(refusal_.message()), HasSubstr("connection from 10.0.0.2 refused: all 2 are busy"));
+  EXPECT_THAT(std::string(refusal_.message()),
+              HasSubstr("connection from 10.0.0.2 refused: all 2 connections are busy"));
   places_[1]->BecomeIdle(now_);
   Connect(*listener, "10.0.0.2");
   EXPECT_THAT(closed_, ElementsAre(1));

@@ -220,8 +220,10 @@ TEST(WireDecoder, Bad05_UnknownTagsAreSkipped) {
 }
 
 TEST(WireDecoder, Bad05_TagsThatDoNotRiseOrDoNotFitAreErrors) {
-  EXPECT_THAT(std::string(DecodeWithTags({2, 5, 0, 5, 0}).message()), HasSubstr("tags do not rise"));
-  EXPECT_THAT(std::string(DecodeWithTags({2, 5, 0, 4, 0}).message()), HasSubstr("tags do not rise"));
+  EXPECT_THAT(std::string(DecodeWithTags({2, 5, 0, 5, 0}).message()),
+              HasSubstr("tagged fields are not in ascending order"));
+  EXPECT_THAT(std::string(DecodeWithTags({2, 5, 0, 4, 0}).message()),
+              HasSubstr("tagged fields are not in ascending order"));
   EXPECT_THAT(std::string(DecodeWithTags({1, 5, 4, 0xaa}).message()), HasSubstr("tagged field beyond the end"));
   EXPECT_THAT(std::string(DecodeWithTags({0xff, 0xff, 0xff, 0xff, 0x0f, 5, 0}).message()),
               HasSubstr("more tagged fields than bytes"));

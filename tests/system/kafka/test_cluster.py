@@ -173,7 +173,7 @@ class JoinTest(ProgramTestCase):
         second.wait_for_output("the controller now runs a different cluster")
         self.assertEqual(second.terminate(), EXIT_DONE, str(second))
         for log_dir, node in (("controller", 1), ("two", 2)):
-            self.assert_one_line(EXIT_CANNOT_START, [f"is of node {node}, this is node 3"], "lead", "--log-dir", self.work / log_dir,
+            self.assert_one_line(EXIT_CANNOT_START, [f"belongs to node {node}, this is node 3"], "lead", "--log-dir", self.work / log_dir,
                                  "--join", address, "--broker-id", 3)
 
     def test_a_broker_learns_why_it_is_refused(self):

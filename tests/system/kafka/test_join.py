@@ -150,7 +150,7 @@ class JoinTest(JoinTestCase):
         self.assert_one_line(EXIT_CANNOT_START, ["another process is broker 1 of this cluster"], "join", "--config", config)
         member = self.join(self.config("mistaken"))
         self.assertEqual(member.terminate(), EXIT_DONE, str(member))
-        self.assert_one_line(EXIT_CANNOT_START, ["meta.properties is of node 3, this is node 4"], "join", "--config",
+        self.assert_one_line(EXIT_CANNOT_START, ["meta.properties belongs to node 3, this is node 4"], "join", "--config",
                              self.config("mistaken", node=4))
 
     def test_a_clean_restart_keeps_its_place_among_the_eligible_leaders(self):

@@ -112,7 +112,7 @@ class SecurityTest(KafkaTestCase):
         foreign = self.config(security_protocol="SSL", ssl_ca_location=self.files / "foreign.pem")
         self.assertIn("CA that is not trusted", self.run_follow("TLS", foreign, EXIT_AUTHENTICATION))
         self.assertIn("for elsewhere.example, not for 127.0.0.1", self.run_follow("ELSEWHERE", self.tls(), EXIT_AUTHENTICATION))
-        self.assertIn("wants a certificate of ours", self.run_follow("MTLS", self.tls(), EXIT_AUTHENTICATION))
+        self.assertIn("requires a client certificate", self.run_follow("MTLS", self.tls(), EXIT_AUTHENTICATION))
         stranger = self.tls(ssl_certificate_location=self.files / "foreign.pem", ssl_key_location=self.files / "foreign.key")
         self.assertIn("refuses our certificate", self.run_follow("MTLS", stranger, EXIT_AUTHENTICATION))
         for mechanism in ("PLAIN", "SCRAM-SHA-512"):

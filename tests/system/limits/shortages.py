@@ -13,7 +13,7 @@ CONTAINER_BYTES = 128 * MIB
 IN_CONTAINER = ["unshare", "--mount", "sh", "-c",
                 f'mount -t tmpfs none /sys/fs/cgroup && echo {CONTAINER_BYTES} > /sys/fs/cgroup/memory.max && exec "$@"', "-"]
 TOO_MANY_MB = 160
-TOO_SLOW = "no response within|only trickles"
+TOO_SLOW = "no response within|transfers data too slowly"
 
 
 @contextlib.contextmanager
@@ -21,7 +21,7 @@ def memory(worker: Worker) -> Iterator[str]:
     """More bytes arrive than the container has: unfinished requests at a broker, or records that a copy cannot pass on."""
     if isinstance(worker, Broker):
         with _unfinished_requests(worker):
-            yield "large requests wait for memory"
+            yield "large requests are waiting for space"
         return
 
     with _stalled_target(worker) if isinstance(worker, Mirror) else disk(worker) as words:

@@ -50,7 +50,7 @@ def permission_to_read_is_revoked(scene):
 
 
 @slow
-@row(12, FAILS_AND_RESUMES, verify=Cell("reports the topic as missing", says="shows this client none", exit=4, ends=True))
+@row(12, FAILS_AND_RESUMES, verify=Cell("reports the topic as missing", says="lists no topics", exit=4, ends=True))
 def all_permissions_are_revoked(scene):
     interrupt(scene, hide_topics(TOPIC_AUTHORIZATION_FAILED))
 

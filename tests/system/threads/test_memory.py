@@ -49,8 +49,8 @@ class MemoryTest(LeadThreadsTestCase):
         with self.crowd(PLAINTEXT, per_connection=64 << 10) as connections:
             halves = [Trickle(connections[half::2], frame[:-100_000], 1 << 20) for half, frame in enumerate(frames)]
             with repeating([half.send for half in halves], pause_seconds=0.02):
-                self.broker.wait_for_output("large requests wait for memory")
-                self.broker.wait_for_output("closed, because others wait for the memory of its unfinished request")
+                self.broker.wait_for_output("large requests are waiting for space")
+                self.broker.wait_for_output("closed, because other clients are waiting for the memory held by this client's unfinished request")
 
     def test_slow_producers_that_keep_sending_get_their_records_in(self):
         """Together they need more than the room. Each needs 5 s, which is longer than a silent client may keep its room."""

@@ -198,7 +198,7 @@ class BackupCommandsTest(LeaderBackupTestCase):
         self.assert_one_line(EXIT_CANNOT_START, ["holds no backup"], "restore", self.location, "--check")
         self.assertFalse(self.location.exists())
         self.back_up()
-        self.assert_one_line(EXIT_USAGE, ["--at", "is no time"], "restore", self.location, "--check", "--at", "14.29")
+        self.assert_one_line(EXIT_USAGE, ["--at", "is not a time"], "restore", self.location, "--check", "--at", "14.29")
         self.assert_one_line(EXIT_CANNOT_START, ["its oldest is"], "restore", self.location, "--check", "--at", "2020-01-01 00:00")
         self.assert_one_line(EXIT_CANNOT_START, ["is not empty"], "restore", self.location, "--log-dir", self.home / "source")
         self.assert_one_line(EXIT_USAGE, ["--keep 30d"], "backup", "prune", self.location)

@@ -62,7 +62,7 @@ class SlowLineTest(ProgramTestCase):
         source = self.source_of_one_batch(TricklingProxy())
         runs, target = self.start_readers(source)
         for run in runs[:2]:  # a mirror reports only what has lasted for 30 seconds
-            run.wait_for_output("only trickles")
+            run.wait_for_output("transfers data too slowly")
         source.proxy.trickles = False
         self.assert_copied(runs, source, target)
 

@@ -22,7 +22,7 @@ TEST(WebConnections, ASilentServerEndsARequest) {
   std::atomic<bool> stop = false;
   const absl::Status stalled = WebConnections("", std::chrono::milliseconds(200), stop).Send(transfer).status();
   EXPECT_TRUE(absl::IsUnavailable(stalled)) << stalled;
-  EXPECT_THAT(stalled.ToString(), testing::HasSubstr("no byte has moved"));
+  EXPECT_THAT(stalled.ToString(), testing::HasSubstr("no data was transferred"));
   stop = true;
   EXPECT_TRUE(absl::IsCancelled(WebConnections("", std::chrono::hours(1), stop).Send(transfer).status()));
 }
@@ -43,7 +43,7 @@ TEST(WebConnections, AServerThatOnlyTricklesEndsARequest) {
   const std::atomic<bool> stop = false;
   const absl::Status stalled = WebConnections("", std::chrono::milliseconds(200), stop).Send(transfer).status();
   context.stop();
-  EXPECT_THAT(stalled.ToString(), testing::HasSubstr("almost no byte has moved"));
+  EXPECT_THAT(stalled.ToString(), testing::HasSubstr("almost no data was transferred"));
 }
 
 }  // namespace

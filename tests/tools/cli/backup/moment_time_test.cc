@@ -67,7 +67,7 @@ TEST(PointInTime, WhatNamesNoSingleTimeIsRefused) {
        {"14:60", "2026-12-22 14:29 UTC+15", "Tue Dec 22 14:29:00 XYZ 2026", "Tue Dec 22 14:29:00 UTC",
         "Mon Feb 30 14:29:00 UTC 2026", "22.12.2026 14:29", "2026-02-30 14:29", "infinite-future", "20261222", "6M ago",
         "2 ago", "ago", "[]", "2026-12-22 14:29 Europe/Nowhere"})
-    EXPECT_THAT(std::string(ParsePointInTime(text).status().message()), testing::HasSubstr("is no time such as"))
+    EXPECT_THAT(std::string(ParsePointInTime(text).status().message()), testing::HasSubstr("is not a time such as"))
         << text;
 }
 

@@ -131,7 +131,7 @@ class DoctorTest(ProgramTestCase):
 
     def test_the_port_of_a_controller(self):
         found = self.examine_versions(CONTROLLER)
-        self.assert_found(found, "versions", "failed", "KRaft controller: name a broker's")
+        self.assert_found(found, "versions", "failed", "KRaft controller: use a broker's port")
         self.assertNotIn("0.11", found["versions"][1])
 
     def test_a_broker_that_hangs(self):

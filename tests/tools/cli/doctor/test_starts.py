@@ -97,7 +97,7 @@ class StartsTest(MoveTestCase):
 
     def test_follow_into_a_copy_of_another_cluster(self):
         self.copy(self.follow())
-        self.assert_all_find(self.follow(self.rebuilt()), r"meta.properties is of cluster \S+, this is cluster", Exits(EXIT_CANNOT_START))
+        self.assert_all_find(self.follow(self.rebuilt()), r"meta.properties belongs to cluster \S+, this is cluster", Exits(EXIT_CANNOT_START))
 
     def test_follow_into_a_directory_of_another_program(self):
         (self.place / "photos").mkdir(parents=True)
@@ -106,7 +106,7 @@ class StartsTest(MoveTestCase):
     def test_follow_into_a_log_dir_with_something_else(self):
         self.copy(self.follow())
         (self.place / "photos").mkdir()
-        self.assert_all_find(self.follow(), "nothing but partitions", Exits(EXIT_CANNOT_START))
+        self.assert_all_find(self.follow(), "may contain only partition directories", Exits(EXIT_CANNOT_START))
 
     def test_follow_below_a_file(self):
         self.place.touch()

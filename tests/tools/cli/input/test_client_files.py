@@ -25,8 +25,8 @@ REFUSED = {
     "protection": (("security.protocl=SSL",), "did you mean 'security.protocol'"),
     "registry": (("basic.auth.user.inf=key:canary",), "did you mean 'basic.auth.user.info'"),
     "of-another-command": (("topic.prefx=east.",), "'topic.prefx'"),
-    "open-jaas": ((JAAS, 'canary.secret="canary";'), "line 2: this is no setting"),
-    "broken-password": (("myapp.password=abc", "canary=="), "line 2: this is no setting"),
+    "open-jaas": ((JAAS, 'canary.secret="canary";'), "line 2: this line is not a setting"),
+    "broken-password": (("myapp.password=abc", "canary=="), "line 2: this line is not a setting"),
     "no-separator": (("basic.auth.user.infocanary:canary",), "line 1"),
     "yaml": (("kafka:", "  brokers: canary"), "looks like YAML"),
 }
