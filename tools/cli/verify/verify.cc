@@ -141,10 +141,10 @@ void AddVerifiedRegistries(CLI::App& command, CLI::Option* complete, VerifyOptio
         ->check(NotEmpty())
         ->needs(complete);
   };
-  CLI::Option* const source =
-      add("--source-registry", options.source_registry,
-          "URL of A's schema registry; checks that each schema id has the same schema in B's registry");
-  CLI::Option* const target = add("--target-registry", options.target_registry, "URL of B's schema registry");
+  CLI::Option* const source = add(
+      "--source-registry", options.source_registry,
+      "URL of the source's schema registry; checks that each schema id has the same schema in the target's registry");
+  CLI::Option* const target = add("--target-registry", options.target_registry, "URL of the target's schema registry");
   source->needs(target);
   target->needs(source);
 }
