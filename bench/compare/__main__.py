@@ -27,7 +27,7 @@ usage: scripts/compare KIND [FLAGS]
   crowds       how much 1,000 slow or unfinished producers delay a nearby one
   disk         appending and recovery, beside fio and bare writes
   targets      measures the targets of bench/targets.toml, and prints met or missed for each
-  page         measures all tables of docs/develop/performance.md with the flags of a release, and writes them
+  page         measures the tables of docs/develop/performance.md with the flags of a release, and writes them
 
 The code of each kind is in bench/compare/. What is missing is installed and built first.
 """

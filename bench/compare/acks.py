@@ -13,7 +13,19 @@ import tempfile
 import time
 
 from bench.compare.append_delays import percentile
-from bench.compare.comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, median_rows, note, process_cpu, report
+from bench.compare.comparison import (
+    LASTING_COMPILERS,
+    ROOT,
+    add_beside_argument,
+    build,
+    build_program,
+    in_turns,
+    keep,
+    median_rows,
+    note,
+    process_cpu,
+    report,
+)
 from bench.compare.joined import Joined
 from tests.support.ports import free_port_range
 from tests.support.program_runs import program, wait_until
@@ -83,7 +95,7 @@ def slipstream_phase(directory: pathlib.Path, options: argparse.Namespace, name:
 
 
 def kafka_phase(directory: pathlib.Path, options: argparse.Namespace) -> list[str]:
-    cluster = KafkaCluster(directory / "kafka", 2, SETTINGS)
+    cluster = KafkaCluster(directory / "kafka", 2, SETTINGS, [LASTING_COMPILERS])
     try:
         cluster.start()
         make_topics(cluster.driver, options.idle)
@@ -94,7 +106,7 @@ def kafka_phase(directory: pathlib.Path, options: argparse.Namespace) -> list[st
 
 def join_phase(directory: pathlib.Path, options: argparse.Namespace) -> list[str]:
     """Kafka leads, and `slipstream join` is its follower."""
-    cluster = KafkaCluster(directory / "joined", 1, SETTINGS)
+    cluster = KafkaCluster(directory / "joined", 1, SETTINGS, [LASTING_COMPILERS])
     follower = None
     try:
         cluster.start()

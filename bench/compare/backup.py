@@ -54,10 +54,10 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders, server:
         TO_BUCKET: functools.partial(run_on_empty_bucket, *backup, LOCATION),
         "slipstream restore": functools.partial(contenders.run, restore, contenders.check_copy),
         TO_DIRECTORY: functools.partial(contenders.run, [*backup, contenders.copy]),
-        f"{TO_BUCKET}, encrypted": functools.partial(run_on_empty_bucket, *backup, LOCATION, *key),
-        "slipstream restore, encrypted": functools.partial(contenders.run, [*restore, *key], contenders.check_copy),
     }
     if not options.brief:
+        listed[f"{TO_BUCKET}, encrypted"] = functools.partial(run_on_empty_bucket, *backup, LOCATION, *key)
+        listed["slipstream restore, encrypted"] = functools.partial(contenders.run, [*restore, *key], contenders.check_copy)
         listed[f"{TO_DIRECTORY}, encrypted"] = functools.partial(contenders.run, [*backup, contenders.copy, *key])
         listed["slipstream follow"] = functools.partial(contenders.slipstream, program(), [])
     for other in options.other:

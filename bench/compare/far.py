@@ -49,7 +49,7 @@ BATCH_BYTES = 100_000
 READERS = ("follow", "mirror", "backup")
 # Links come last: the cluster keeps their registrations.
 CASES = ("source", "target", "wide", "busy", "tuned-source", "verify", "memory", "link")
-BRIEF_CASES = ("source", "target", "wide", "busy", "link")
+BRIEF_CASES = ("source", "target", "wide", "busy")
 LINK = "slipstream mirror --mode link"
 BRIEF_PROGRAMS = ("slipstream follow", "slipstream mirror", LINK, FRANZ_GO, MIRROR_MAKER)
 

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable
 
 from bench.compare.append_delays import append_delays, newest_log, percentile
-from bench.compare.comparison import add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
+from bench.compare.comparison import LASTING_COMPILERS, add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from tests.support.program_runs import program, wait_until
 from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 
@@ -33,11 +33,11 @@ def measure(name: str, idle: int, leader_pid: int, follower_pid: int, log: pathl
             f"{percentile(seen, 50):.1f}", f"{percentile(seen, 99):.1f}", str(len(seen))]
 
 
-def with_load(driver: Driver, rate: int, warm_up: int, measured: Callable[[], list[str]]) -> list[str]:
-    driver.start_load(BUSY, rate, properties={"acks": "1", "linger.ms": "0"})
+def with_load(driver: Driver, options: argparse.Namespace, warm_up: int, measured: Callable[[], list[str]]) -> list[str]:
+    driver.start_load(BUSY, options.rate, properties={"acks": "1", "linger.ms": "0"})
     try:
         time.sleep(warm_up)
-        return measured()
+        return median_rows([measured() for _ in range(options.windows)])[0]
     finally:
         driver.stop_load(BUSY)
 
@@ -54,7 +54,7 @@ def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, 
     try:
         wait_until(lambda: len(list(log_dir.glob("*-*/*.log"))) == idle + 1, "a log of each partition", 300)
         # After new topics the leader's JVM compiles for some 40 s, whoever follows.
-        return with_load(cluster.driver, options.rate, options.kafka_warm_up if is_first else options.warm_up,
+        return with_load(cluster.driver, options, options.kafka_warm_up if is_first else options.warm_up,
                          lambda: measure(name, idle, cluster.pid(1), process.pid, newest_log(log_dir / f"{BUSY}-0"), options.seconds))
     finally:
         process.terminate()
@@ -63,13 +63,13 @@ def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, 
 
 
 def kafka_phase(cluster: KafkaCluster, follower: int, idle: int, options: argparse.Namespace) -> list[str]:
-    return with_load(cluster.driver, options.rate, options.kafka_warm_up,
+    return with_load(cluster.driver, options, options.kafka_warm_up,
                      lambda: measure("Kafka follower", idle, cluster.pid(1), cluster.pid(follower),
                                      newest_log(cluster.data_dir(follower) / f"{BUSY}-0"), options.seconds))
 
 
 def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
-    cluster = KafkaCluster(directory / "kafka", 1, ())
+    cluster = KafkaCluster(directory / "kafka", 1, (), [LASTING_COMPILERS])
     rows: list[list[str]] = []
     try:
         cluster.start()
@@ -104,7 +104,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--idle", type=int, default=2000, help="number of idle partitions (default: 2000)")
     parser.add_argument("--rate", type=int, default=1000, help="records per second of the busy partition (default: 1000)")
     parser.add_argument("--seconds", type=int, default=20, help="length of each measurement (default: 20)")
-    parser.add_argument("--warm-up", type=int, default=5, help="seconds of load before it (default: 5)")
+    parser.add_argument("--windows", type=int, default=1, help="consecutive measurements; a row has their medians (default: 1)")
+    parser.add_argument("--warm-up", type=int, default=5, help="seconds of load before the first (default: 5)")
     parser.add_argument("--kafka-warm-up", type=int, default=45,
                         help="the same with Kafka's follower, and once after making idle partitions (default: 45)")
     parser.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="given to slipstream follow")

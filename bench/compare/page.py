@@ -4,23 +4,27 @@ It first builds the program with the compiler flags of a release, in build/compa
 the program's sources, so it refuses uncommitted changes to them. Docs, tests, scripts and benchmarks may have some.
 If the page then has tables of another commit, other flags or another machine, each of them says so.
 
-Each run is a command of scripts/compare. Its whole output stays in build/compare/results. If one fails, the others still run, and the
-exit code is 1. Without the build, all take about two hours on two cores.
+Each run is a command of scripts/compare. Its whole output stays in build/compare/results, as RUN.md. If a run fails, its output is
+RUN.part, the page gets the sections that this output completes, the other runs continue, and the exit code is 1.
+Without the build, the runs that are not optional take about 50 minutes on two cores.
 """
 
 import argparse
 import os
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
-from bench.compare.comparison import ROOT, note, table
+from bench.compare.comparison import ROOT, build, note, table
+from bench.compare.copies import franz_go
 from bench.compare.page_chart import delay_chart
 from bench.compare.page_sections import RUNS, SECTIONS, Results
 from bench.compare.page_text import read_section, with_section
+from tests.system.kafka.mirror_maker import mirror_maker_classpath
 
 PAGE = ROOT / "docs" / "develop" / "performance.md"
 CHART = "delay-against-load.svg"  # beside the page
@@ -28,10 +32,6 @@ WORK = ROOT / "build" / "compare"
 RELEASE_FLAGS = "-O2 -DNDEBUG"  # as in scripts/release
 PROGRAM_SOURCES = (".", *(f":!{path}" for path in ("*.md", ".ci", ".github", "bench", "docs", "packaging", "scripts", "tests")))
 RUN_SECONDS_MAX, END_SECONDS_MAX = 3600, 120
-
-
-class RunFailed(Exception):
-    pass
 
 
 def git(*words: str) -> str:
@@ -68,7 +68,7 @@ def machine() -> str:
     return f"Linux {os.uname().release.split('-')[0]} with {os.cpu_count()} cores ({processor})"
 
 
-def prepare(options: argparse.Namespace) -> tuple[str, dict[str, str]]:
+def prepare(options: argparse.Namespace, wanted: Sequence[str]) -> tuple[str, dict[str, str]]:
     """Returns what the page says about the measurement, and the variables of the runs."""
     for path in (options.program, os.environ.get("COMPARE_BARE_COPY")):
         if path is not None and not (os.path.isfile(path) and os.access(path, os.X_OK)):
@@ -82,6 +82,13 @@ def prepare(options: argparse.Namespace) -> tuple[str, dict[str, str]]:
     variables = {"SLIPSTREAM": str(options.program.resolve())} if options.program else build_as_release()
     if not options.program and clean_commit() != commit:
         raise SystemExit("scripts/compare page: the program's sources have changed during the build; run it again")
+
+    # The runs would build and fetch these too, but a failure should come before the first measurement.
+    if options.program and "catch-up" in wanted and "COMPARE_BARE_COPY" not in os.environ:
+        build("bare_copy")
+    franz_go()
+    mirror_maker_classpath()
+
     if options.trial:
         return "in a trial, whose figures mean nothing", variables | {"COMPARE_TRIAL": "1"}
     return f"with the program of commit `{commit}`, built with `{options.flags or RELEASE_FLAGS}`, on {machine()}", variables
@@ -114,25 +121,24 @@ class Runs:
         text = path.read_text() if path.exists() else ""
         return Results(text) if text.startswith(self._title(name)) else None
 
-    def measure(self, name: str) -> Results:
-        """The output of a run that fails stays in NAME.part."""
+    def measure(self, name: str) -> tuple[Results, list[str]]:
+        """Returns the results, and the reason if the run has failed. Its output then stays in NAME.part."""
         note(f"starting {self._command(name)}")
         part = self._folder / f"{name}.part"
         part.write_text(self._title(name))
         with open(part, "ab") as output:
             # A session of its own keeps Ctrl-C away, so that the run is told only once to end.
-            process = subprocess.Popen([ROOT / "scripts" / "compare", *self._command(name).split()], env=self._environment,
+            process = subprocess.Popen([ROOT / "scripts" / "compare", *shlex.split(self._command(name))], env=self._environment,
                                        stdin=subprocess.DEVNULL, stdout=output, start_new_session=True)
         try:
-            if process.wait(RUN_SECONDS_MAX) and not Results(part.read_text()).has_only_missed_targets():
-                raise RunFailed(f"exit code {process.returncode}")
+            problems = [f"exit code {process.returncode}"] if process.wait(RUN_SECONDS_MAX) else []
         except subprocess.TimeoutExpired:
-            raise RunFailed(f"no end within {RUN_SECONDS_MAX} s") from None
+            problems = [f"no end within {RUN_SECONDS_MAX} s"]
         finally:
             end(process)
         if self._program.stat().st_mtime_ns != self._program_time:
             raise SystemExit(f"scripts/compare page: {self._program} has changed during the measurement")
-        return Results(part.rename(part.with_suffix(".md")).read_text())
+        return Results((part if problems else part.rename(part.with_suffix(".md"))).read_text()), problems
 
     def _command(self, name: str) -> str:
         return f"{RUNS[name].command} {RUNS[name].trial_flags}" if self._is_trial else RUNS[name].command
@@ -141,25 +147,29 @@ class Runs:
         return f"`scripts/compare {self._command(name)}`, {self._origin}\n\n"
 
 
-def write_sections(page: pathlib.Path, origin: str, run: str, results: Mapping[str, Results]) -> None:
-    """Writes the sections that `run` completes, and its chart."""
+def write_sections(page: pathlib.Path, origin: str, run: str, results: Results) -> list[str]:
+    """Writes the sections of a run, and its chart. Returns a reason for each section that it could not write."""
+    problems = []
     for name, section in SECTIONS.items():
-        if run in section.runs and all(each in results for each in section.runs):
-            try:
-                text = section.text(*(results[each] for each in section.runs))
-            except LookupError as error:
-                raise RunFailed(f"the section {name} lacks {error}") from None
-            page.write_text(with_section(page.read_text(), name, text, origin))
-
-    if run == "curve":
-        page.with_name(CHART).write_text(delay_chart(results[run]))
+        if section.run != run:
+            continue
+        try:
+            page.write_text(with_section(page.read_text(), name, section.text(results), origin))
+            if name == "curve":
+                page.with_name(CHART).write_text(delay_chart(results))
+        except LookupError as error:
+            problems.append(f"the section {name} lacks {error}")
+        except (ValueError, ArithmeticError, subprocess.CalledProcessError) as error:
+            problems.append(f"the section {name}: {error}")
+    return problems
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.epilog = "runs:\n" + "\n".join(f"  {name:20}{run.command}" for name, run in RUNS.items())
-    parser.add_argument("runs", nargs="*", metavar="RUN", help="measure only these (default: all)")
-    parser.add_argument("--resume", action="store_true", help="measure only the runs that have no result with this commit, flags and machine")
-    parser.add_argument("--build-only", action="store_true", help="build the program, and measure nothing")
+    parser.epilog = "runs:\n" + "\n".join(f"  {name:13}{'(optional) ' * run.is_optional}{run.command}" for name, run in RUNS.items())
+    parser.add_argument("runs", nargs="*", metavar="RUN", help="measure only these (default: all that are not optional)")
+    parser.add_argument("--resume", action="store_true",
+                        help="write the sections of a run from its saved output, if that has the same command, commit, flags and machine")
+    parser.add_argument("--build-only", action="store_true", help="build and fetch what the runs need, and measure nothing")
     parser.add_argument("--program", type=pathlib.Path,
                         help="measure this program instead of building one; bare_copy is still built, unless COMPARE_BARE_COPY names it")
     parser.add_argument("--commit", help="from which --program was built")
@@ -173,24 +183,24 @@ def main(options: argparse.Namespace) -> None:
         raise SystemExit(f"scripts/compare page: no run '{unknown[0]}'; there are {', '.join(RUNS)}")
     for name in ("origin", *SECTIONS):
         read_section(PAGE.read_text(), name)  # fails before the measurement if the page lacks one
-    origin, variables = prepare(options)
+    wanted = options.runs or [name for name, run in RUNS.items() if not run.is_optional]
+    origin, variables = prepare(options, wanted)
     if options.build_only:
         return
     folder = WORK / ("trial" if options.trial else "results")
     runs, page = Runs(folder, origin, variables, options.trial), folder / PAGE.name if options.trial else PAGE
     if options.trial:
         page.write_text(PAGE.read_text())
-    wanted = options.runs or list(RUNS)
-    results = {name: saved for name in RUNS if (options.resume or name not in wanted) and (saved := runs.saved(name))}
+
     rows, failed, first = [], [], time.monotonic()
     for name in dict.fromkeys(wanted):
-        began, outcome = time.monotonic(), "measured before" if name in results else "measured"
-        try:
-            results[name] = results.get(name) or runs.measure(name)
-            write_sections(page, origin, name, results)
-        except RunFailed as error:
+        began, saved = time.monotonic(), runs.saved(name) if options.resume else None
+        results, problems = (saved, []) if saved else runs.measure(name)
+        problems += write_sections(page, origin, name, results)
+        if problems:
             failed.append(name)
-            outcome = f"failed: {error}"
+
+        outcome = f"failed: {'; '.join(problems)}" if problems else "measured before" if saved else "measured"
         rows.append([name, f"{time.monotonic() - began:.0f}", outcome])
         note(f"{name}, {rows[-1][1]} s, {outcome}")
     print(table(["run", "seconds", "result"], [*rows, ["all", f"{time.monotonic() - first:.0f}", os.path.relpath(page)]]))

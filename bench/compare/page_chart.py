@@ -2,7 +2,7 @@
 
 import subprocess
 
-from bench.compare.page_sections import BROKERS, Results
+from bench.compare.page_sections import BROKERS, LOADED_BROKERS, Results
 from bench.compare.replication.curve import MB_PER_SECOND
 
 COLOURS = {"lead": "#0072b2", "join": "#009e73", "kafka": "#d55e00"}  # distinct also for colour-blind readers
@@ -11,7 +11,7 @@ FRAME = """
 set terminal svg size 760,400 font "sans-serif,14" background "white" name "delay_against_load"
 set title "Three replicas, acks=all, 100 partitions"
 set xlabel "load, MB/s"
-set ylabel "delay until the ack, ms"
+set ylabel "latency until the ack, ms"
 set logscale x 2
 set logscale y 10
 set grid linetype 1 linecolor "#e0e0e0"
@@ -24,9 +24,10 @@ set key outside right center reverse Left invert
 def delay_chart(results: Results) -> str:
     """Returns an SVG image."""
     plots, points = [], []
-    for who, label in BROKERS.items():
+    for who in LOADED_BROKERS:
+        label = BROKERS[who].strip("`")
         for percentile, line in LINES.items():
-            plots.append(f"'-' title '{label.strip('`')}, {percentile}' with linespoints linewidth 2 linecolor '{COLOURS[who]}' {line} pointsize 0.6")
+            plots.append(f"'-' title '{label}, {percentile}' with linespoints linewidth 2 linecolor '{COLOURS[who]}' {line} pointsize 0.6")
             points += [f"{rate} {results.cells([f'ack {percentile}, ms'], shape, who)[0]}" for shape, rate in MB_PER_SECOND.items()]
             points.append("end")
 

@@ -1,44 +1,51 @@
 """What the performance page shows: the commands that are run, and the rows and columns that each section takes from their output."""
 
 import functools
-from collections.abc import Callable, Mapping, Sequence
+import shlex
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from bench.compare.copies import FRANZ_GO
+from bench.compare.failover.transitions import ELECTION, KILL, LONGEST, RETURN, STEADY, shape_of
+from bench.compare.far import RATE_CASES
 from bench.compare.follow import KAFKA, LOOP
 from bench.compare.mirror import LINK, MIRROR, REPLICATION, TOPICS
 from bench.compare.replication.curve import MB_PER_SECOND
-from bench.compare.targets.verdicts import MET, MISSED
-from bench.compare.warm_mirror_maker import MIRROR_MAKER
+from bench.compare.replication.sustained import DISK_SHARE, HALF, HIGHEST
+from bench.compare.warm_mirror_maker import MIRROR_MAKER, TUNING
 
 
 class Run(NamedTuple):
-    command: str  # after scripts/compare
+    command: str  # after scripts/compare, with a shell's quoting
     trial_flags: str  # are added for --trial
+    is_optional: bool = False  # it is measured only if it is named
 
 
-CODECS = ("gzip", "zstd", "snappy", "lz4")
+def only(*cases: str) -> str:
+    return " ".join(f"--only {shlex.quote(case)}" for case in cases)
+
+
+# A rolling restart is left out: three cold JVMs on two cores would be most of what it measures.
+TRANSITIONS = (STEADY, ELECTION, KILL, RETURN)
 RUNS = {
-    "curve": Run("replication --only curve --who lead --who join --who kafka --kafka-warm-up 240", "--scale 0.01 --rounds 1"),
-    "targets": Run("targets", "--scale 0.01 --rounds 1"),
+    # The first warm-up is short because `sustained` has one of its own, and itself warms Kafka up for the curve.
+    "replication": Run("replication --only sustained --only curve --who lead --who kafka --kafka-warm-up 45", "--scale 0.01 --rounds 1"),
+    "failover": Run(f"failover --partitions 300 {only(*TRANSITIONS)}", "--scale 0.1 --rounds 1"),
     "catch-up": Run("follow --brief --gb 2 --rounds 3", "--gb 0.1 --rounds 1"),
-    "catch-up-in-memory": Run("follow --brief --gb 2 --rounds 3 --dir /dev/shm", "--gb 0.1 --rounds 1"),
-    "idle": Run("idle --seconds 10", "--idle 20 --seconds 2 --warm-up 1 --kafka-warm-up 1"),
-    "start": Run("start --rounds 1", "--partitions 20 --mb 0.1"),
-    "mirror": Run("mirror --gb 0.8 --single-gb 0.6 --unjoined-gb 0.8 --rounds 3 --link-dir /dev/shm",
-                  "--gb 0.4 --single-gb 0.1 --unjoined-gb 0.1 --rounds 1"),
+    "mirror": Run("mirror --gb 0.8 --single-gb 0.6 --unjoined-gb 0.8 --rounds 3 --link-dir /dev/shm", "--rounds 1"),
     "far": Run("far --brief --rounds 3", "--mb 300 --rounds 1 --warm-up 1 --seconds 1"),
-    "steady": Run("large --only steady --rounds 3", "--scale 0.05 --rounds 1"),
-    "partitions": Run("large --only growth --scale 0.4", "--scale 0.02 --idle-seconds 1"),
-    "codecs": Run(f"codecs {' '.join(f'--only {codec}-kafka' for codec in CODECS)} --rounds 3", "--mb 60 --rounds 1"),
-    "tls": Run("tls --only sasl-ssl --rounds 3", "--mb 300 --rounds 1"),
-    "backup": Run("backup --brief --gb 1.5 --rounds 3", "--gb 0.05 --rounds 1"),
-    "restore": Run("restore --only cluster --mb 800 --rounds 3", "--mb 50 --rounds 1"),
+    "idle": Run("idle --seconds 3 --windows 3", "--idle 20 --seconds 1 --warm-up 1 --kafka-warm-up 1", is_optional=True),
+    "codecs": Run("codecs --only zstd-kafka --only lz4-kafka --rounds 3", "--mb 60 --rounds 1", is_optional=True),
+    "tls": Run("tls --only sasl-ssl --rounds 3", "--mb 300 --rounds 1", is_optional=True),
+    "steady": Run("large --only steady --rounds 3", "--scale 0.05 --rounds 1", is_optional=True),
+    "partitions": Run("large --only growth --scale 0.4", "--scale 0.02 --idle-seconds 1", is_optional=True),
+    "backup": Run("backup --brief --gb 1.5 --rounds 3", "--gb 0.05 --rounds 1", is_optional=True),
 }
 FOLLOW, BACKUP = "slipstream follow", "slipstream backup"
 COPIERS = {FOLLOW: "`follow`", BACKUP: "`backup`", MIRROR: "`mirror`", LINK: "link", FRANZ_GO: "franz-go", MIRROR_MAKER: "MirrorMaker 2",
            REPLICATION: "Kafka's replication", "none": "none"}
 BROKERS = {"lead": "`lead`", "join": "`join`", "kafka": "Kafka"}
+LOADED_BROKERS = ("lead", "kafka")  # in the run "replication"
 PEERS = (FRANZ_GO, MIRROR_MAKER)
 PEAK = "peak RSS MiB"
 
@@ -64,16 +71,12 @@ class Results:
             return rows
         raise LookupError(f"'{column}' of '{', '.join(names)}'")
 
-    def has_only_missed_targets(self) -> bool:
-        """Returns true if all targets were measured, and some were missed. That run ends with 1, but the page shows it."""
-        return {row["verdict"] for row in self._rows if "verdict" in row} - {MET} == {MISSED}
-
     def cells(self, columns: Sequence[str], *names: str) -> list[str]:
         return [self.rows_with(column, *names)[0][column] for column in columns]
 
 
 def section(run: str, caption: str, head: Sequence[str], rows: Sequence[Sequence[str]], text_columns: int = 1) -> str:
-    return f"`scripts/compare {RUNS[run].command}`: {caption}\n\n{compact_table(head, rows, text_columns)}"
+    return f"`scripts/compare {RUNS[run].command}`:\n{caption}\n\n{compact_table(head, rows, text_columns)}"
 
 
 def compact_table(head: Sequence[str], rows: Sequence[Sequence[str]], text_columns: int = 1) -> str:
@@ -85,80 +88,83 @@ def compact_table(head: Sequence[str], rows: Sequence[Sequence[str]], text_colum
     return "\n".join([line(head), "|" + "---|" * text_columns + "--:|" * (len(head) - text_columns), *map(line, shown)])
 
 
+def copier(results: Results, name: str, case: str) -> str:
+    """Returns the label of a row. MirrorMaker 2's label names the tuning that was the fastest in this case."""
+    return f"{COPIERS[name]}: {results.cells([TUNING], case)[0]}" if name == MIRROR_MAKER else COPIERS[name]
+
+
+def sustained(results: Results) -> str:
+    rows = [[shape, BROKERS[who], *results.cells(["MB/s", DISK_SHARE, "ack median, ms", "ack p99, ms", "CPU %", "JIT %"], shape, who)]
+            for shape in (HIGHEST, HALF) for who in LOADED_BROKERS]
+    return section("replication", "24 partitions, batches of 16 KB, four producers. Each rate and p99 covers 60 seconds; median of 3.",
+                   ["load", "brokers", "MB/s", "% of the disk", "median, ms", "p99, ms", "% CPU", "JIT %"], rows, text_columns=2)
+
+
 def curve(results: Results) -> str:
-    rows = [[shape, label, *results.cells(["MB/s", "ack median, ms", "ack p99, ms", "CPU %", "JIT %"], shape, who)]
-            for shape in MB_PER_SECOND for who, label in BROKERS.items()]
-    return section("curve", "100 partitions,\nbatches of 16 KB, one consumer, median of 3.",
-                   ["load", "brokers", "MB/s reached", "median, ms", "p99, ms", "% CPU", "JIT %"], rows, text_columns=2)
+    rows = [[shape, BROKERS[who], *results.cells(["MB/s", "ack median, ms", "ack p99, ms", "CPU %", "JIT %"], shape, who)]
+            for shape in MB_PER_SECOND for who in LOADED_BROKERS]
+    head = ["load", "brokers", "MB/s reached", "median, ms", "p99, ms", "% CPU", "JIT %"]
+    return ("From the same run: 100 partitions, batches of 16 KB, one producer and one consumer. Each rate and p99 covers 4 seconds; median of 3.\n\n"
+            + compact_table(head, rows, text_columns=2))
 
 
-TARGETS = {"batch-cpu": "CPU us for a batch, of all brokers", "highest-rate": "MB/s", "fixed-rate-p99": "p99, ms",
-           "disturbed-p99": "p99 of a small producer beside other work, ms", "new-replica-rate": "MB/s of catching up",
-           "follower-median": "median under a Kafka leader, ms", "follower-p99": "p99 under a Kafka leader, ms"}
-
-
-def targets(results: Results) -> str:
-    rows = []
-    for name, label in TARGETS.items():
-        for row in results.rows_with("verdict", name):
-            ours, kafka = (row[column].split()[-1] for column in ("ours", "peer"))  # as in "lead 46"
-            rows.append([label, row["shape"], ours, kafka, row["JIT %"], row["verdict"]])
-
-    return section("targets", "median of 3. Slipstream is `lead`. Under a Kafka leader it is `join`, with 1,000 busy partitions.",
-                   ["figure", "case", "Slipstream", "Kafka", "JIT %", "target"], rows, text_columns=2)
-
-
-def followers(run: str, caption: str, others: Mapping[str, str], results: Results) -> str:
-    names = {"`follow`": FOLLOW, "Kafka, 1 fetcher": f"{KAFKA}, 1 fetcher", "Kafka, 2 fetchers": f"{KAFKA}, 2 fetchers", **others}
-    return section(run, caption, ["follower", "MB/s", "range", "CPU-s/GB", "peak MiB"],
-                   [[label, *results.cells(["MB/s", "range", "CPU-s/GB", PEAK], name)] for label, name in names.items()])
+def failover(results: Results) -> str:
+    rows = [[name, label, *results.cells([LONGEST, "ack p99, ms", "ack median, ms"], shape_of(name, 300), who)]
+            for name in TRANSITIONS for who, label in BROKERS.items()]
+    return section("failover", "300 partitions. Each figure covers the event and the second after it; median of 3.\n"
+                   "**Kafka's JVMs get no warm-up here, and a restarted JVM is cold. On two cores the JVMs starve each other,\n"
+                   "so Kafka's figures are worse than they would be on a production machine.**",
+                   ["event", "brokers", "longest wait, ms", "p99, ms", "median, ms"], rows, text_columns=2)
 
 
 def catch_up(results: Results) -> str:
-    return followers("catch-up", "on disk, 8 partitions, batches of 100 KB, median of 3. In the rows with \"synced\", the time of Kafka's\n"
-                     "copy includes a `sync` right after it.",
-                     {"Kafka, 1 fetcher, synced": f"{KAFKA}, 1 fetcher, synced", "Kafka, 2 fetchers, synced": f"{KAFKA}, 2 fetchers, synced",
-                      "bare loop": f"{LOOP}, one connection"}, results)
+    def row(label: str, name: str) -> list[str]:
+        is_kafka = name.startswith(KAFKA)
+        synced = results.cells(["MB/s", "range", "seconds"], f"{name}, synced" if is_kafka else name)
+        unsynced, *costs = results.cells(["MB/s", "CPU-s/GB", PEAK], name)
+        return [label, *synced, unsynced if is_kafka else "-", *costs]
+
+    names = {"`follow`": FOLLOW, "Kafka, 1 fetcher": f"{KAFKA}, 1 fetcher", "Kafka, 2 fetchers": f"{KAFKA}, 2 fetchers",
+             "bare loop": f"{LOOP}, one connection"}
+    return section("catch-up", "8 partitions, batches of 100 KB. Each rate covers a whole copy of 2 GB, which takes the given seconds; median of 3.",
+                   ["follower", "MB/s, synced", "range", "seconds", "MB/s before the sync", "CPU-s/GB", "peak MiB"],
+                   [row(label, name) for label, name in names.items()])
 
 
-def catch_up_in_memory(results: Results) -> str:
-    return followers("catch-up-in-memory", "the same with all files in memory.", {"bare loop, two connections": f"{LOOP}, two connections"}, results)
+def mirrors(topic: str, results: Results) -> str:
+    names = (MIRROR, *PEERS) if topic == "unjoined" else (MIRROR, *PEERS, LINK, REPLICATION)
+    head = ["copier", "MB/s", "CPU-s/GB", "target's CPU-s/GB", "peak MiB"]
+    rows = [[copier(results, name, TOPICS[topic]), *results.cells(["MB/s", "CPU-s/GB", "target broker CPU-s/GB", PEAK], name, TOPICS[topic])]
+            for name in names]
+    batches, size = {"large": ("10 records of 10 KB, which `mirror` merges", 800), "single": ("one record of 1 KB, which `mirror` merges", 600),
+                     "unjoined": ("100 records of 1 KB, which `mirror` passes on unchanged", 800)}[topic]
+    rates = [float(row[1]) for name, row in zip(names, rows) if name != MIRROR_MAKER]
+    caption = (f"8 partitions, batches of {batches}; median of 3.\nEach rate covers a whole copy of {size} MB, which takes "
+               f"{size / max(rates):.1f} to {size / min(rates):.1f} seconds. MirrorMaker 2's rate covers up to 3 seconds of a copy.")
+    return section("mirror", caption, head, rows) if topic == "large" else f"From the same run: {caption}\n\n{compact_table(head, rows)}"
+
+
+def far(results: Results) -> str:
+    labels = {"source": "the source, 8 partitions", "target": "the target, 8 partitions", "wide": "the target, 64 partitions",
+              "busy": "a tuned target, one partition"}
+    rows = []
+    for case, label in labels.items():
+        title = RATE_CASES[case].title
+        for name in (FOLLOW, MIRROR, *PEERS) if case == "source" else (MIRROR, *PEERS):
+            rows.append([label, copier(results, name, title), *results.cells(["MB/s", "range", "CPU-s/GB"], title, name)])
+
+    return section("far", "JSON in batches of 100 KB. Each rate covers 2 seconds, or up to 10 if a copy advances in few steps.\n"
+                   "Before that, the copy runs for 3 seconds, or for 12 with 64 partitions. Median of 3.",
+                   ["the far cluster is", "copier", "MB/s", "range", "CPU-s/GB"], rows, text_columns=2)
 
 
 def idle(results: Results) -> str:
     columns = ["idle", "median delay, ms", "p99, ms", "leader, % of a core", "follower, % of a core"]
     rows = [[label, *(row[column] for column in columns)]
             for label, name in (("`follow`", FOLLOW), ("Kafka", "Kafka follower")) for row in results.rows_with("idle", name)]
-    return section("idle", "one partition gets 1,000 records/s, one run. The delay lasts from the leader's append to the follower's.",
+    return section("idle", "one partition gets 1,000 records/s. Each figure covers 3 seconds; median of 3 consecutive windows.",
                    ["follower", "idle partitions", "median, ms", "p99, ms", "leader, % CPU", "follower, % CPU"],
                    sorted(rows, key=lambda row: int(row[1])))
-
-
-def start(results: Results) -> str:
-    rows = [[label, shown, *results.cells(["seconds", PEAK], f"{name} after {end}, round 1")]
-            for shown, end in (("a clean stop", "a clean stop"), ("a kill", "kill -9"))
-            for label, name in (("`join`", "slipstream join"), ("Kafka", "Kafka"))]
-    return section("start", "until a broker's 1,000 partitions of 1 MB are in sync again, one run.",
-                   ["broker", "after", "seconds", "peak MiB"], rows, text_columns=2)
-
-
-def mirrors(topic: str, results: Results) -> str:
-    names = (MIRROR, FRANZ_GO) if topic == "unjoined" else (MIRROR, *PEERS, LINK, REPLICATION)
-    head = ["copier", "MB/s", "CPU-s/GB", "target's CPU-s/GB", "peak MiB"]
-    rows = [[COPIERS[name], *results.cells(["MB/s", "CPU-s/GB", "target broker CPU-s/GB", PEAK], name, TOPICS[topic])] for name in names]
-    if topic == "large":
-        return section("mirror", "8 partitions, median of 3. A rate lasts from the first\n"
-                       "byte to the last, or 3 seconds for MirrorMaker 2. With batches of 10 records of 10 KB, which `mirror` joins:", head, rows)
-    caption = {"single": "one record of 1 KB, which it joins too", "unjoined": "100 records of 1 KB, which it passes on unopened"}[topic]
-    return f"With batches of {caption}:\n\n{compact_table(head, rows)}"
-
-
-def far(results: Results) -> str:
-    cases = (("the source", "far source", (FOLLOW, MIRROR, *PEERS)), ("the target", "far target", (MIRROR, LINK, *PEERS)),
-             ("a tuned target, with one partition", "far tuned target, one partition", (MIRROR, *PEERS)))
-    rows = [[label, COPIERS[name], *results.cells(["MB/s", "range", "% machine busy"], case, name)] for label, case, names in cases for name in names]
-    return section("far", "8 partitions, JSON in batches of 100 KB, median of 3. One copier runs at a time.",
-                   ["the far cluster is", "copier", "MB/s", "range", "machine, % busy"], rows, text_columns=2)
 
 
 def steady(results: Results) -> str:
@@ -168,9 +174,8 @@ def steady(results: Results) -> str:
 
     rows = [[COPIERS[name], *results.cells(["source broker", "copier itself", "target broker"], name), *delays(name)]
             for name in ("none", FOLLOW, BACKUP, MIRROR, LINK, *PEERS)]
-    return section("steady", "one of 2,000 partitions of a Kafka 4.4 broker gets 200 records/s. One copier runs at a time.\n"
-                   "CPU time is a median of 3, without the compilers of JVMs. Delays are in ms until a consumer of the target has a record of the\n"
-                   "busy partition, or one of 50 records of quiet ones. The link's target is Kafka, and that of the others is `lead`.",
+    return section("steady", "one of 2,000 partitions gets 200 records/s. CPU time covers 3 seconds; median of 3 consecutive windows.\n"
+                   "Latencies are in ms. They cover all 9 seconds for the busy partition, and 50 records for the quiet partitions.",
                    ["copier", "source, % CPU", "copier, % CPU", "target, % CPU", "busy: median, p99", "quiet: median, p99"], rows)
 
 
@@ -178,73 +183,56 @@ def partitions(results: Results) -> str:
     names = {"mirror": "mirror", "verify --complete": "the audit, verify --complete", "backup": "backup", "restore --target": "restore --target"}
     rows = [[f"`{label}`", *results.cells(["seconds", "CPU-seconds", PEAK], name)] for label, name in names.items()]
     few, many = results.rows_with("% of a core")
-    text = section("partitions", f"{many['partitions']} partitions and {many['groups']} groups, between brokers of `lead`, one run.",
+    text = section("partitions", f"{many['partitions']} partitions and {many['groups']} groups, between brokers of `lead`. Whole commands, one run.",
                    ["command", "seconds", "CPU-seconds", "peak MiB"], rows)
-    return (f"{text}\n\nOnce idle, that mirror uses {many['% of a core']} % of a core. "
+    return (f"{text}\n\nOver 15 idle seconds, that mirror uses {many['% of a core']} % of a core. "
             f"With a tenth of the partitions and groups it uses {few['% of a core']} %, and {few[PEAK]} MiB.")
 
 
 def codecs(results: Results) -> str:
-    rows = [[codec, COPIERS[name], *results.cells(["MB/s", "range", "CPU-s/GB", "times the bytes"], f"{codec} into Kafka", name)]
-            for codec in CODECS for name in (MIRROR, *PEERS)]
-    return section("codecs", "into Kafka 4.4, 8 partitions, JSON in\n"
-                   "batches of 16 KiB before compression, median of 3. MB and GB are compressed bytes.",
+    rows = [[codec, copier(results, name, f"{codec} into Kafka"),
+             *results.cells(["MB/s", "range", "CPU-s/GB", "times the bytes"], f"{codec} into Kafka", name)]
+            for codec in ("zstd", "lz4") for name in (MIRROR, *PEERS)]
+    return section("codecs", "8 partitions, JSON in batches of 16 KiB before compression. MB and GB are compressed bytes.\n"
+                   "Each rate covers about one second, after 0.3 seconds of the copy; median of 3.",
                    ["codec", "copier", "MB/s", "range", "CPU-s/GB", "stored bytes, source = 1"], rows, text_columns=2)
 
 
 def tls(results: Results) -> str:
-    return section("tls", "SASL_SSL with brokers of `lead`, 600 MB, 8 partitions, JSON in batches of 100 KB, median of 3.",
+    return section("tls", "8 partitions, JSON in batches of 100 KB; median of 3. Slipstream's rates cover a whole copy of 600 MB,\n"
+                   "including the program's start. The peers' rates cover about one second, after 0.3 seconds of the copy.",
                    ["copier", "MB/s", "CPU-s/GB"],
-                   [[COPIERS[name], *results.cells(["MB/s", "CPU-s/GB"], "SASL_SSL", name)] for name in (FOLLOW, MIRROR, *PEERS)])
-
-
-BACKUPS = {"`backup` to S3Proxy": BACKUP, "`backup` to a directory": f"{BACKUP}, to a directory",
-           "`restore --log-dir` from S3Proxy": "slipstream restore"}
-RESTORES = {f"`restore --target` from {place}": f"slipstream restore, from {place}" for place in ("S3Proxy", "a directory")}
-
-
-def programs(run: str, caption: str, names: Mapping[str, str], results: Results) -> str:
-    return section(run, caption, ["program", "MB/s", "CPU-s/GB", "peak MiB"],
-                   [[label, *results.cells(["MB/s", "CPU-s/GB", PEAK], name)] for label, name in names.items()])
+                   [[copier(results, name, "SASL_SSL"), *results.cells(["MB/s", "CPU-s/GB"], "SASL_SSL", name)] for name in (FOLLOW, MIRROR, *PEERS)])
 
 
 def backups(results: Results) -> str:
-    return programs("backup", "8 partitions, batches of 100 KB, median of 3. S3Proxy shares the cores and the disk.", BACKUPS, results)
-
-
-def restores(results: Results) -> str:
-    return programs("restore", "into Kafka 4.4, with all files in memory, 8 partitions, JSON in batches of 100 KB, median of 3.",
-                    RESTORES | {"`mirror`, for comparison": MIRROR}, results)
-
-
-def encryption(backup: Results, restore: Results) -> str:
-    """Has no backup to a directory: that is so short that opening the key would be a fifth of it."""
-    rows = [[label, *results.cells(["MB/s"], name), *results.cells(["MB/s"], f"{name}, encrypted")]
-            for results, names in ((backup, BACKUPS), (restore, RESTORES)) for label, name in names.items() if not name.endswith("to a directory")]
-    return f"From the same runs as the last two tables:\n\n{compact_table(['command', 'MB/s', 'with a key'], rows)}"
+    names = {"`backup` to S3Proxy": BACKUP, "`backup` to a directory": f"{BACKUP}, to a directory",
+             "`restore --log-dir` from S3Proxy": "slipstream restore"}
+    rows = [[label, *results.cells(["MB/s", "CPU-s/GB", PEAK], name)] for label, name in names.items()]
+    rates = [float(row[1]) for row in rows]
+    return section("backup", "8 partitions, batches of 100 KB; median of 3. "
+                   f"Each rate covers a whole copy of 1.5 GB, which takes {1500 / max(rates):.0f} to {1500 / min(rates):.0f} seconds.",
+                   ["program", "MB/s", "CPU-s/GB", "peak MiB"], rows)
 
 
 class Section(NamedTuple):
-    runs: Sequence[str]
-    text: Callable[..., str]  # gets the Results of each run
+    run: str
+    text: Callable[[Results], str]
 
 
 SECTIONS = {
-    "curve": Section(["curve"], curve),
-    "targets": Section(["targets"], targets),
-    "catch-up": Section(["catch-up"], catch_up),
-    "catch-up-in-memory": Section(["catch-up-in-memory"], catch_up_in_memory),
-    "idle": Section(["idle"], idle),
-    "start": Section(["start"], start),
-    "mirror": Section(["mirror"], functools.partial(mirrors, "large")),
-    "mirror-small": Section(["mirror"], functools.partial(mirrors, "single")),
-    "mirror-unjoined": Section(["mirror"], functools.partial(mirrors, "unjoined")),
-    "far": Section(["far"], far),
-    "steady": Section(["steady"], steady),
-    "partitions": Section(["partitions"], partitions),
-    "codecs": Section(["codecs"], codecs),
-    "tls": Section(["tls"], tls),
-    "backups": Section(["backup"], backups),
-    "restores": Section(["restore"], restores),
-    "encryption": Section(["backup", "restore"], encryption),
+    "sustained": Section("replication", sustained),
+    "curve": Section("replication", curve),
+    "failover": Section("failover", failover),
+    "catch-up": Section("catch-up", catch_up),
+    "mirror": Section("mirror", functools.partial(mirrors, "large")),
+    "mirror-small": Section("mirror", functools.partial(mirrors, "single")),
+    "mirror-unjoined": Section("mirror", functools.partial(mirrors, "unjoined")),
+    "far": Section("far", far),
+    "idle": Section("idle", idle),
+    "codecs": Section("codecs", codecs),
+    "tls": Section("tls", tls),
+    "steady": Section("steady", steady),
+    "partitions": Section("partitions", partitions),
+    "backups": Section("backup", backups),
 }

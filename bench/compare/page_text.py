@@ -6,6 +6,7 @@ The section `origin` says how the tables were measured. A section that was measu
 import re
 
 ORIGIN = re.compile(r"(?:All tables were|Unless a table says otherwise, it was) measured (.*)\.\n")
+NOT_MEASURED = "(not measured yet)\n"
 OWN_ORIGIN = re.compile(r"\*\*These figures were measured (.*)\.\*\*\n\n")
 
 
@@ -30,7 +31,7 @@ def with_section(page: str, name: str, text: str, origin: str) -> str:
     earlier = found[1] if found else "at an unknown commit"
     page = replace_section(page, name, text + "\n")
     for other in re.findall(r"<!-- end of (\S+) -->", page):
-        if other not in (name, "origin") and (body := read_section(page, other)):
+        if other not in (name, "origin") and (body := read_section(page, other)) not in ("", NOT_MEASURED):
             own, body = (found[1], body[found.end():]) if (found := OWN_ORIGIN.match(body)) else (earlier, body)
             page = replace_section(page, other, body if own == origin else f"**These figures were measured {own}.**\n\n{body}")
     subject = "Unless a table says otherwise, it was" if OWN_ORIGIN.search(page) else "All tables were"

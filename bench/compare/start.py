@@ -14,7 +14,19 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from bench.compare.comparison import OTHER, THIS, add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
+from bench.compare.comparison import (
+    LASTING_COMPILERS,
+    OTHER,
+    THIS,
+    add_beside_argument,
+    build_program,
+    in_turns,
+    keep,
+    median_rows,
+    note,
+    process_cpu,
+    report,
+)
 from bench.compare.follow import peak_rss_mib
 from bench.compare.joined import Joined
 from tests.support.program_runs import wait_until
@@ -79,7 +91,7 @@ def compare_programs(options: argparse.Namespace, directory: pathlib.Path) -> li
 
 def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
     rows: list[list[str]] = []
-    cluster = KafkaCluster(directory / "kafka", 2, [f"broker.session.timeout.ms={SESSION_SECONDS * 1000}"])
+    cluster = KafkaCluster(directory / "kafka", 2, [f"broker.session.timeout.ms={SESSION_SECONDS * 1000}"], [LASTING_COMPILERS])
     joined = Joined(cluster, directory, JOINED)
     try:
         cluster.start()

@@ -2,15 +2,20 @@
 
 import contextlib
 import io
+import itertools
 import re
+import shlex
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
 from bench.compare import __main__ as command
-from bench.compare import page, page_sections, page_text, targets
-from bench.compare.comparison import table
+from bench.compare import mirror_maker_tuning, page, page_sections, page_text, replication, targets
+from bench.compare.brokers import KERNEL_TUNED_SOCKETS, as_lines
+from bench.compare.comparison import module_of, table
+from bench.compare.follow import LARGE_FETCHES
 from bench.compare.replication.results import Results, Row
 from bench.compare.replication.trial import Trial
 from bench.compare.targets import target_file, verdicts
@@ -139,10 +144,48 @@ class PageTest(unittest.TestCase):
         self.assertEqual(results.cells(["ms", "MB/s"], "Kafka"), ["2", "7"])
         self.assertRaises(LookupError, results.cells, ["ms"], "follow")
 
-    def test_only_missed_targets_explain_a_failed_run(self):
-        for found, expected in ((["met", "missed"], True), (["missed", "not measured"], False), (["met"], False), ([], False)):
-            results = page_sections.Results(table(["target", "verdict"], [["fast", verdict] for verdict in found]))
-            self.assertEqual(results.has_only_missed_targets(), expected, found)
+    def test_a_section_without_figures_names_no_commit(self):
+        empty = self.PAGE.replace("old y\n", page_text.NOT_MEASURED)
+        self.assertEqual(page_text.with_section(empty, "x", "new x", "at B"), empty.replace("old x", "new x").replace("at A", "at B"))
+
+    def test_each_run_has_a_section_and_flags_that_its_kind_accepts(self):
+        self.assertEqual({section.run for section in page_sections.SECTIONS.values()}, set(page_sections.RUNS))
+        for run in page_sections.RUNS.values():
+            kind, *flags = shlex.split(f"{run.command} {run.trial_flags}")
+            with mock.patch.object(module_of(kind), "main"):
+                self.assertEqual(compare_in_process(kind, *flags), (0, "", ""))
+
+    def test_the_page_names_the_settings_of_the_peers(self):
+        tunings = [part for settings in mirror_maker_tuning.SETTINGS.values() for part in settings]
+        lines = [*(line for settings in (*tunings, KERNEL_TUNED_SOCKETS) for line in as_lines(settings)), *LARGE_FETCHES]
+        self.assertEqual([line for line in lines if f"`{line}`" not in page.PAGE.read_text()], [])
+
+    def test_a_missing_row_loses_only_its_section_until_resume(self):
+        def replicate(jobs, options, results, beside):
+            for job in jobs:
+                for shape, who in itertools.product(job.shapes, job.who):
+                    results.add(Row(job.case.name, shape, who), {"MB/s": 77, "ack median, ms": 1, "ack p99, ms": 2, "CPU %": 3, "JIT %": 4})
+
+        with mock.patch.object(replication, "build_program"), mock.patch.object(replication, "run_jobs", replicate):
+            _, output, _ = compare_in_process(*shlex.split(page_sections.RUNS["replication"].command))
+
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        copy, saved = folder / "page.md", folder / "results" / "replication.md"
+        copy.write_text(page.PAGE.read_text())
+        saved.parent.mkdir()
+        saved.write_text(f"`scripts/compare {page_sections.RUNS['replication'].command}`, at A\n\n{output}")
+        self.enterContext(mock.patch.multiple(page, PAGE=copy, WORK=folder, delay_chart=lambda _: "chart",
+                                              prepare=lambda *_: ("at A", {"SLIPSTREAM": str(COMMAND)})))
+        self.enterContext(mock.patch.object(page.Runs, "measure", side_effect=AssertionError("measured again")))
+
+        with mock.patch.object(page_sections, "DISK_SHARE", "wrong column"):
+            code, stdout, _ = compare_in_process("page", "replication", "--resume")
+        self.assertIn("failed: replication", code)
+        self.assertIn("the section sustained lacks 'wrong column'", stdout)
+        self.assertIn("| 64 MB/s | `lead` | 77 | 1 | 2 | 3 | 4 |", page_text.read_section(copy.read_text(), "curve"))
+
+        self.assertEqual(compare_in_process("page", "replication", "--resume")[0], 0)
+        self.assertIn("| highest rate | `lead` | 77 |", page_text.read_section(copy.read_text(), "sustained"))
 
     def test_every_table_of_the_page_is_in_a_section_that_is_measured(self):
         text = page.PAGE.read_text()

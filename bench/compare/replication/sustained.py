@@ -27,6 +27,8 @@ HIGHEST, HALF = SHAPES = ("highest rate", "half of Kafka's highest rate")
 DISK_SHARE = "% of the disk"
 SECONDS = 60
 PARTITIONS, REPLICAS, BATCH_RECORDS = 24, 3, 16
+# For both loads. A request has one batch for each of a broker's 8 partitions, so a single producer could fall behind the fixed rate.
+PRODUCERS = 4
 # All replicas together keep about 12 GB. The kernel writes pages back long before retention deletes them.
 SEGMENT_BYTES, RETENTION_BYTES = 64 * MB, 128 * MB
 DISK_TEST_BYTES = 4 * GB
@@ -56,13 +58,13 @@ class Contender:
 
     def highest_rate(self, seconds: float, disk_rate: float) -> Figures:
         with self._new_topic() as topic:
-            figures = measure_rate(self._cluster, flood(topic, batch_of(BATCH_RECORDS), 8), self._trial.seconds(seconds))
+            figures = measure_rate(self._cluster, flood(topic, batch_of(BATCH_RECORDS), 8, PRODUCERS), self._trial.seconds(seconds))
         return figures | {DISK_SHARE: 100 * REPLICAS * figures["MB/s"] / disk_rate}
 
     def fixed_rate(self, seconds: float, mb_per_second: float) -> Figures:
         batches_per_second = mb_per_second * MB / len(batch_of(BATCH_RECORDS))
         with self._new_topic() as topic:
-            return measure_delays(self._cluster, topic, steady(topic, batches_per_second, BATCH_RECORDS), self._trial.pause(seconds))
+            return measure_delays(self._cluster, topic, steady(topic, batches_per_second, BATCH_RECORDS, PRODUCERS), self._trial.pause(seconds))
 
     @contextlib.contextmanager
     def _new_topic(self) -> Iterator[Topic]:
