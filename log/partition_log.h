@@ -358,6 +358,8 @@ class PartitionLog {
   EpochEndOffset EndOffsetForEpoch(LeaderEpoch epoch) const { return epochs_->EndOffsetFor(epoch, log_end_offset_); }
 
  private:
+  friend class StagedAppend;
+
   PartitionLog(FileIo& io, const std::filesystem::path& directory, TopicPartition partition, const LogConfig& config,
                std::shared_ptr<RecoveryBudget> budget);
 

@@ -8,6 +8,7 @@
 //
 // Steps 2 to 4 have two paths. AppendNow is the fast path: a plain call that writes to the page cache, or returns
 // nullopt if it would have to wait. The caller then falls back to the coroutine Append, which can wait and roll.
+// A leader that writes to many logs at once takes the same steps through StagedAppend.
 //
 // An append does not make records durable; Flush does. Ids such as LOG-63 name rules in log/RULES.md.
 #include <absl/strings/str_cat.h>

@@ -1,5 +1,6 @@
 #include "broker/requests/produce_appends.h"
 
+#include <absl/container/inlined_vector.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -12,6 +13,7 @@
 #include "broker/requests/api_error.h"
 #include "log/base/check.h"
 #include "log/io/log_writer.h"
+#include "log/staged_append.h"
 #include "session/producer/record_fate.h"
 
 namespace slipstream {
@@ -66,6 +68,20 @@ void ProduceHandler::BatchWrite::Settle() const {
     SetError(*answer, KafkaError::kNotEnoughReplicasAfterAppend);
 }
 
+struct ProduceHandler::Appends::StagedBatches {
+  static constexpr size_t kUsualCount = 16;
+  struct Batch {
+    BatchWrite& write;
+    HeldTurn turn;  // the partition's append_turn
+    StagedAppend append;
+  };
+
+  explicit StagedBatches(IoQueue& queue) : writer(queue) {}
+
+  IoQueue& writer;
+  absl::InlinedVector<Batch, kUsualCount> batches;
+};
+
 ProduceHandler::Appends::Appends(ProduceHandler& handler, const ProduceRequest& request, const ProduceDemands& demands,
                                  const asio::any_io_executor& executor)
     : handler_(handler),
@@ -84,7 +100,7 @@ void ProduceHandler::Appends::Add(BatchWrite write) {
 
   SLIP_CHECK_LT(writes_.size(), writes_.capacity());
   BatchWrite& added = writes_.emplace_back(std::move(write));
-  if (AppendNow(added)) return;
+  if (AppendOrStage(added)) return;
 
   if (WouldTimeOut(log_dir)) {
     SetError(*added.answer, KafkaError::kRequestTimedOut, "the disk of its log dir does not respond");
@@ -97,9 +113,13 @@ void ProduceHandler::Appends::Add(BatchWrite write) {
     return;
   }
 
-  // On its own thread co_spawn begins at once, so the batch has asked for its turn when this returns.
+  // On its own thread a task begins at once, so the batch has asked for its turn when this returns.
+  Spawn(Append(added));
+}
+
+void ProduceHandler::Appends::Spawn(asio::awaitable<void> task) {
   ++running_;
-  asio::co_spawn(executor_, Append(added), [this](const std::exception_ptr& thrown) {
+  asio::co_spawn(executor_, std::move(task), [this](const std::exception_ptr& thrown) {
     if (thrown) thrown_ = thrown;
     if (--running_ == 0 && all_ended_) all_ended_->NotifyAll();
   });
@@ -134,7 +154,7 @@ asio::awaitable<void> ProduceHandler::Appends::Finish(WaitingClient& client) {
   if (!writes_.empty()) co_await WaitForHighWatermark(writes_, timeout_, handler_.delayed_, client);
 }
 
-bool ProduceHandler::Appends::AppendNow(BatchWrite& write) {
+bool ProduceHandler::Appends::AppendOrStage(BatchWrite& write) {
   HostedPartition& partition = *write.partition;
   if (!partition.append_turn.is_free()) return false;
 
@@ -145,11 +165,52 @@ bool ProduceHandler::Appends::AppendNow(BatchWrite& write) {
 
   if (Admit(write, sequence)) {
     const auto appended = partition.log.AppendAsLeaderNow(handler_.queue_, write.batch, partition.leader_epoch);
-    if (!appended) return false;
+    if (!appended) return Stage(write);
     OnAppended(write, *appended);
   }
   EndAppend(write);
   return true;
+}
+
+// REQUIRES: the batch is admitted, and its partition's turn is free.
+bool ProduceHandler::Appends::Stage(BatchWrite& write) {
+  HostedPartition& partition = *write.partition;
+  const LogDirKey log_dir = partition.log.log_dir_key();
+  IoQueue& writer = handler_.queue_.For(log_dir);
+  const bool has_writer = &writer != &handler_.queue_;
+  if (!has_writer || writes_.capacity() == 1 || WouldTimeOut(log_dir)) return false;
+
+  std::optional<StagedAppend> append = StagedAppend::Begin(partition.log, write.batch, partition.leader_epoch);
+  if (!append) return false;
+
+  auto staged = std::ranges::find(staging_, &writer, [](const auto& each) { return &each->writer; });
+  const bool is_first = staged == staging_.end();
+  if (is_first) staged = staging_.insert(staging_.end(), std::make_shared<StagedBatches>(writer));
+  (*staged)->batches.push_back({write, partition.append_turn.TakeIfFree(), *std::move(append)});
+  if (is_first) Spawn(WriteStaged(*staged));
+  return true;
+}
+
+asio::awaitable<void> ProduceHandler::Appends::WriteStaged(std::shared_ptr<StagedBatches> staged) {
+  co_await LetOthersRun();  // the request stages more batches until it suspends
+  std::erase(staging_, staged);
+
+  absl::InlinedVector<FileWrite, StagedBatches::kUsualCount> writes;
+  for (const StagedBatches::Batch& batch : staged->batches) writes.push_back(batch.append.write());
+  co_await staged->writer.WriteAll(writes);
+
+  for (size_t i = 0; i < writes.size(); ++i) {
+    StagedBatches::Batch& batch = staged->batches[i];
+    absl::Status appended = batch.append.Finish(staged->writer, writes[i].result);
+    if (appended.ok()) {
+      OnAppended(batch.write, batch.append.base_offset());
+    } else {
+      appended = co_await batch.append.Undo(staged->writer, appended);
+      OnAppended(batch.write, appended);
+    }
+    batch.turn.reset();
+    EndAppend(batch.write);
+  }
 }
 
 asio::awaitable<void> ProduceHandler::Appends::Append(BatchWrite& write) {

@@ -1,9 +1,11 @@
-// Writes the checked batches of one Produce request. Small ones mostly go into the page cache at once. The others wait
-// side by side, for the writer of their log dir or for a roll.
+// Writes the checked batches of one Produce request. Small ones mostly go into the page cache at once. The others go to
+// the writer of their log dir together, in one task. A batch that must wait for more, such as a roll, gets its own
+// task.
 #pragma once
 
 #include <chrono>
 #include <exception>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -28,7 +30,13 @@ class ProduceHandler::Appends {
   asio::awaitable<void> Finish(WaitingClient& client);
 
  private:
-  bool AppendNow(BatchWrite& write);  // false: it has to wait
+  struct StagedBatches;  // for one writer
+
+  // These return false if the batch needs a task of its own.
+  bool AppendOrStage(BatchWrite& write);
+  bool Stage(BatchWrite& write);
+  asio::awaitable<void> WriteStaged(std::shared_ptr<StagedBatches> staged);
+  void Spawn(asio::awaitable<void> task);
   bool WouldTimeOut(LogDirKey log_dir) const;
   asio::awaitable<void> Append(BatchWrite& write);
   // Returns true if the batch may be appended now. Otherwise it is refused, or is in the log already.
@@ -41,13 +49,14 @@ class ProduceHandler::Appends {
   const ProduceDemands& demands_;
   const asio::any_io_executor& executor_;
   const std::chrono::milliseconds timeout_;
-  const bool has_response_;         // false with acks=0, where a refused batch is lost
-  std::vector<BatchWrite> writes_;  // they stay in their places
-  bool has_unstarted_ = false;      // the only batch waits for WriteAll
-  size_t running_ = 0;
-  std::exception_ptr thrown_;            // by one of them
-  std::optional<AsyncEvent> all_ended_;  // nullopt until WriteAll has to wait
-  LogDirKey log_dir_ = nullptr;          // of all batches; nullptr: they have several
+  const bool has_response_;                              // false with acks=0, where a refused batch is lost
+  std::vector<BatchWrite> writes_;                       // they stay in their places
+  bool has_unstarted_ = false;                           // the only batch waits for WriteAll
+  std::vector<std::shared_ptr<StagedBatches>> staging_;  // their tasks have not begun to write
+  size_t running_ = 0;                                   // tasks
+  std::exception_ptr thrown_;                            // by one of them
+  std::optional<AsyncEvent> all_ended_;                  // nullopt until WriteAll has to wait
+  LogDirKey log_dir_ = nullptr;                          // of all batches; nullptr: they have several
 };
 
 }  // namespace slipstream

@@ -6,10 +6,19 @@
 
 #include <deque>  // released programs may rely on it
 #include <list>
+#include <memory>
 
 #include "log/base/asio.h"
 
 namespace slipstream {
+
+class AppendTurn;
+
+struct ReleaseTurn {
+  void operator()(AppendTurn* turn) const;
+};
+// A turn that was taken. It is released when this is reset or destroyed.
+using HeldTurn = std::unique_ptr<AppendTurn, ReleaseTurn>;
 
 class AppendTurn {
  public:
@@ -19,6 +28,7 @@ class AppendTurn {
   // Waits until all earlier callers have called Release. The caller must call Release after its append.
   asio::awaitable<void> Take();
   void Release();
+  HeldTurn TakeIfFree();                      // nullptr: Take would wait
   bool is_free() const { return free_ > 0; }  // Take would not wait
 
  private:

@@ -154,6 +154,14 @@ class DirectoryHealth;
 // Tells the log dirs of a process apart. Only compare it.
 using LogDirKey = const DirectoryHealth*;
 
+// One write of IoQueue::WriteAll.
+struct FileWrite {
+  File* file = nullptr;
+  ByteSpan bytes;
+  FilePosition at;
+  absl::Status result = {};
+};
+
 // Queues I/O of one thread and resumes the awaiting coroutine on that thread. Operations finish in any order.
 class IoQueue {
  public:
@@ -164,6 +172,8 @@ class IoQueue {
   // Writes all of `bytes`; on error any part may have been written. REQUIRES: `bytes` and `file` do not change until
   // this returns (INV-21).
   virtual asio::awaitable<absl::Status> Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) = 0;
+  // Does all `writes` through the page cache, and sets their results. REQUIRES: as for Write.
+  virtual asio::awaitable<void> WriteAll(std::span<FileWrite> writes);
   // Writes at once, through the page cache. REQUIRES: bytes.size() <= write_now_bytes_max().
   virtual absl::Status WriteNow(File& file, ByteSpan bytes, FilePosition at) { return file.WriteAt(bytes, at); }
   size_t write_now_bytes_max() const { return write_now_bytes_max_; }

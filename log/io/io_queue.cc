@@ -6,6 +6,10 @@ namespace slipstream {
 
 asio::awaitable<absl::Status> IoQueue::DoBlocking(std::function<absl::Status()> work) { co_return work(); }
 
+asio::awaitable<void> IoQueue::WriteAll(std::span<FileWrite> writes) {
+  for (FileWrite& write : writes) write.result = co_await Write(*write.file, write.bytes, write.at, WriteHint::kCached);
+}
+
 asio::awaitable<absl::Status> IoQueue::SyncAll(std::span<const std::shared_ptr<File>> files) {
   absl::Status synced;
   for (const std::shared_ptr<File>& file : files) {

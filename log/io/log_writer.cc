@@ -11,13 +11,6 @@ namespace slipstream {
 
 // Once it is closed, only the writer's thread uses `writes`, until `ended` is notified.
 struct LogWriter::Round {
-  struct FileWrite {
-    File* file;
-    ByteSpan bytes;
-    FilePosition at;
-    absl::Status result = {};
-  };
-
   explicit Round(const asio::any_io_executor& executor) : ended(executor) {}
 
   absl::InlinedVector<FileWrite, 16> writes;
@@ -30,34 +23,45 @@ LogWriter::LogWriter(size_t write_now_bytes_max, IoQueue* shared) : IoQueue(writ
 
 asio::awaitable<absl::Status> LogWriter::Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) {
   if (shared_ != nullptr && hint != WriteHint::kCached) return shared_->Write(file, bytes, at, hint);
-  return WriteInRound(file, bytes, at);
+  return WriteInRound({.file = &file, .bytes = bytes, .at = at});
+}
+
+asio::awaitable<absl::Status> LogWriter::WriteInRound(FileWrite write) {
+  co_await WriteAll(std::span(&write, 1));
+  co_return write.result;
 }
 
 // The first caller of a round takes it to the writer.
-asio::awaitable<absl::Status> LogWriter::WriteInRound(File& file, ByteSpan bytes, FilePosition at) {
-  if (open_ == nullptr) open_ = std::make_shared<Round>(co_await asio::this_coro::executor);
+asio::awaitable<void> LogWriter::WriteAll(std::span<FileWrite> writes) {
+  const bool is_first = open_ == nullptr;
+  if (is_first) open_ = std::make_shared<Round>(co_await asio::this_coro::executor);
   const std::shared_ptr<Round> round = open_;
-  const size_t place = round->writes.size();
-  round->writes.push_back({&file, bytes, at});
-  if (place > 0) {
-    co_await round->ended.Wait();
-    co_return round->writes[place].result;
-  }
+  size_t place = round->writes.size();
+  round->writes.insert(round->writes.end(), writes.begin(), writes.end());
 
+  if (is_first) {
+    co_await RunRound(*round);
+  } else {
+    co_await round->ended.Wait();
+  }
+  for (FileWrite& write : writes) write.result = std::move(round->writes[place++].result);
+}
+
+asio::awaitable<void> LogWriter::RunRound(Round& round) {
   co_await LetOthersRun();
   open_ = nullptr;
   if (closed_rounds_++ == 0) last_progress_ = std::chrono::steady_clock::now();
 
-  const auto write_all = [&writes = round->writes] {
-    for (Round::FileWrite& write : writes) write.result = write.file->WriteAt(write.bytes, write.at);
-    return writes.front().result;
+  const auto write_all = [&writes = round.writes] {
+    for (FileWrite& write : writes) write.result = write.file->WriteAt(write.bytes, write.at);
+    return absl::OkStatus();
   };
-  absl::Status first = co_await OnDiskThread(write_all, writer_);
+  const absl::Status ran = co_await OnDiskThread(write_all, writer_);
+  for (FileWrite& write : round.writes) write.result.Update(ran);
 
   --closed_rounds_;
   last_progress_ = std::chrono::steady_clock::now();
-  round->ended.NotifyAll();
-  co_return first;
+  round.ended.NotifyAll();
 }
 
 std::chrono::nanoseconds LogWriter::TimeWithoutProgress() const {

@@ -24,6 +24,7 @@ class LogWriter final : public IoQueue {
   explicit LogWriter(IoQueue& shared) : LogWriter(kSmallAppendBytes, &shared) {}
 
   asio::awaitable<absl::Status> Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) override;
+  asio::awaitable<void> WriteAll(std::span<FileWrite> writes) override;
   asio::awaitable<absl::Status> WriteDirect(File& file, DirectParts parts, FilePosition at) override;
   asio::awaitable<absl::Status> Sync(File& file) override;
   asio::awaitable<absl::Status> SyncAll(std::span<const std::shared_ptr<File>> files) override;
@@ -38,7 +39,8 @@ class LogWriter final : public IoQueue {
   struct Round;
 
   LogWriter(size_t write_now_bytes_max, IoQueue* shared);
-  asio::awaitable<absl::Status> WriteInRound(File& file, ByteSpan bytes, FilePosition at);
+  asio::awaitable<absl::Status> WriteInRound(FileWrite write);
+  asio::awaitable<void> RunRound(Round& round);
 
   IoQueue* const shared_;        // nullptr: disk_threads_ do its work
   std::shared_ptr<Round> open_;  // takes more writes; nullptr: the next write begins a round

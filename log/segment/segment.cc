@@ -236,7 +236,7 @@ asio::awaitable<absl::Status> Segment::WriteStaged(IoQueue& queue, ByteSpan run,
     return absl::OkStatus();
   };
   const bool wants_cache = hint == WriteHint::kCached || hint == WriteHint::kAwaited;
-  const bool stays_cached = wants_cache && direct_ == nullptr && config_.write_mode != WriteMode::kDirect;
+  const bool stays_cached = wants_cache && WritesToPageCache();
   absl::Status write;
   if (!stays_cached) write = co_await queue.DoPausable(choose);  // a change of the mode opens or truncates the file
 
@@ -256,8 +256,10 @@ WriteHint Segment::HintForQueue(WriteHint hint, size_t bytes) const {
 }
 
 bool Segment::WritesNow(const IoQueue& queue, size_t bytes) const {
-  return bytes <= queue.write_now_bytes_max() && direct_ == nullptr && config_.write_mode != WriteMode::kDirect;
+  return bytes <= queue.write_now_bytes_max() && WritesToPageCache();
 }
+
+bool Segment::WritesToPageCache() const { return direct_ == nullptr && config_.write_mode != WriteMode::kDirect; }
 
 absl::Status Segment::WriteStagedNow(IoQueue& queue, ByteSpan run) {
   SLIP_CHECK_EQ(run.size(), staged_.bytes - written_.bytes);

@@ -108,6 +108,9 @@ class Segment {
   absl::Status WriteStagedNow(IoQueue& queue, ByteSpan run);
   // True when a write of `bytes` goes through the page cache and is too small to be worth queueing.
   bool WritesNow(const IoQueue& queue, size_t bytes) const;
+  bool WritesToPageCache() const;  // the caller may then write the staged batches to LogFile() itself
+  // Ends a write of the staged batches, whose result is `written`, and returns that result.
+  absl::Status FinishWrite(const absl::Status& written);
 
   // Adds a transaction whose abort marker was just written to this segment to its transaction index (LOG-121).
   absl::Status AppendAborted(const AbortedTransactionEntry& entry) {
@@ -251,7 +254,6 @@ class Segment {
   absl::Status CutLogFile();
   absl::StatusOr<bool> UseDirect(WriteHint hint);  // true: direct_ is set and does the next write
   WriteHint HintForQueue(WriteHint hint, size_t bytes) const;
-  absl::Status FinishWrite(const absl::Status& written);
   absl::Status ReloadMaxTimestamp();
   absl::StatusOr<TimeIndexEntry> MaxTimestampEntry();
   absl::StatusOr<bool> TimeIndexFits();

@@ -180,6 +180,20 @@ TEST(ServingThreadTest, WithTwoLogDirsItWritesNoChunkOfAnIndex) {
   EXPECT_EQ(std::filesystem::file_size(log / "00000000000000000000.index"), 4096u);
 }
 
+TEST(ServingThreadTest, WithTwoLogDirsARequestKeepsEachPartitionsOrder) {
+  ServingBroker b;
+  b.RestartWithTwoLogDirs();
+  b.Create("t", 3);
+  b.files.may_write = false;
+
+  // Partition 0 comes twice, and the batches cross index chunks and a roll.
+  for (int64_t offset = 0; offset < 600; ++offset) {
+    const std::vector<std::byte> batch = b.Keyed(5'000, offset < 550 ? offset : ServingBroker::kRollMs + offset);
+    b.Produce({{0, batch}, {1, batch}, {0, batch}, {2, batch}}, {2 * offset, offset, 2 * offset + 1, offset});
+  }
+  for (const int32_t number : {0, 1, 2}) EXPECT_EQ(b.Hosted(number).log.segment_count(), 2u);
+}
+
 TEST(ServingThreadTest, EachServedApiIsSent) {
   const std::tuple<MetadataRequest, OffsetForLeaderEpochRequest, DescribeProducersRequest, InitProducerIdRequest,
                    DescribeClusterRequest, DescribeTopicPartitionsRequest, ListConfigResourcesRequest,

@@ -1,0 +1,60 @@
+#include "log/staged_append.h"
+
+#include <utility>
+
+#include "log/record/record_batch.h"
+#include "log/segment/segment.h"
+
+namespace slipstream {
+
+std::optional<StagedAppend> StagedAppend::Begin(PartitionLog& log, std::span<std::byte> batch, LeaderEpoch epoch) {
+  HeldTurn turn = log.files_turn_.TakeIfFree();
+  if (turn == nullptr || !log.IsReadyForAppend()) return std::nullopt;
+
+  Segment& segment = log.active();
+  if (!segment.WritesToPageCache() || segment.StageMayWrite()) return std::nullopt;
+  absl::StatusOr<std::shared_ptr<File>> file = segment.LogFile();
+  if (!file.ok() || !log.StampBatches(batch, epoch).ok()) return std::nullopt;
+  if (!log.CheckAtEnd(batch, Crcs::kChecked, /*good_bytes=*/nullptr).ok()) return std::nullopt;
+  if (!segment.Fits(RecordBatchView(batch))) return std::nullopt;
+
+  StagedAppend append(log, std::move(turn), *std::move(file), batch);
+  if (log.StageBatch(RecordBatchView(batch)).ok()) return append;
+
+  // AppendAsLeader removes the leader epoch and stages it again.
+  segment.Unstage();
+  log.epochs_ahead_ = std::exchange(log.epochs_staged_, false);
+  append.End();
+  return std::nullopt;
+}
+
+StagedAppend::StagedAppend(PartitionLog& log, HeldTurn turn, std::shared_ptr<File> file, ByteSpan batch)
+    : log_(log), turn_(std::move(turn)), file_(std::move(file)), batch_(batch) {}
+
+StagedAppend::~StagedAppend() {
+  if (turn_ != nullptr) log_.FailAsBrokenOff("cannot append");
+}
+
+Offset StagedAppend::base_offset() const { return RecordBatchView(batch_).base_offset(); }
+
+absl::Status StagedAppend::Finish(const IoQueue& queue, const absl::Status& written) {
+  const absl::Status in_segment = log_.active().FinishWrite(written);
+  absl::Status appended = log_.FinishWrite(queue, in_segment, batch_, RecordBatchView(batch_).next_offset());
+  if (appended.ok()) End();
+  return appended;
+}
+
+asio::awaitable<absl::Status> StagedAppend::Undo(IoQueue& queue, absl::Status failed) {
+  const auto undo = [&] { return log_.UndoFailedAppend(failed); };
+  absl::Status why = co_await log_.DoInFilesTurn(queue, undo);
+  End();
+  co_return why;
+}
+
+void StagedAppend::End() {
+  file_.reset();
+  log_.ReleaseFilesIfScarce();
+  turn_.reset();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,49 @@
+// A leader's append whose write is left to the caller. One coroutine can then write to many logs, with one
+// IoQueue::WriteAll. Used on the log's thread, and holds the log's files_turn() until it has ended.
+//
+// Call Begin, write write(), and call Finish. If Finish fails, call Undo. An append that is destroyed earlier fails the
+// log, because it is unknown what was written.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "log/base/append_turn.h"
+#include "log/io/file_io.h"
+#include "log/partition_log.h"
+
+namespace slipstream {
+
+class StagedAppend {
+ public:
+  // Writes offsets and `epoch` into the batch, and stages it. Never waits for the disk. nullopt: the append has to wait
+  // or would fail, so call AppendAsLeader.
+  // REQUIRES: `batch` is one record batch with a checked CRC. It and `log` outlive the result.
+  static std::optional<StagedAppend> Begin(PartitionLog& log, std::span<std::byte> batch, LeaderEpoch epoch);
+
+  StagedAppend(StagedAppend&&) = default;
+  StagedAppend& operator=(StagedAppend&&) = delete;
+  ~StagedAppend();
+
+  FileWrite write() const { return {.file = file_.get(), .bytes = batch_, .at = log_.append_position()}; }
+  Offset base_offset() const;
+
+  // Makes the batch part of the log if its write has succeeded.
+  absl::Status Finish(const IoQueue& queue, const absl::Status& written);
+  // Removes what a failed append has left, and returns why it failed. `failed`: the result of Finish.
+  asio::awaitable<absl::Status> Undo(IoQueue& queue, absl::Status failed);
+
+ private:
+  StagedAppend(PartitionLog& log, HeldTurn turn, std::shared_ptr<File> file, ByteSpan batch);
+  void End();
+
+  PartitionLog& log_;
+  HeldTurn turn_;  // nullptr once it has ended
+  std::shared_ptr<File> file_;
+  ByteSpan batch_;
+};
+
+}  // namespace slipstream
