@@ -125,7 +125,7 @@ void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
     sample_.bytes += load.bytes;
     sample_.waited += load.waited;
   }
-  if (!window_) window_ = Window{.began = now - load.waited};
+  if (!window_) window_ = Window{.began = now - load.waited, .connections = connections_};
   window_->bytes += load.bytes;
   window_->waited += load.waited;
   const std::chrono::duration<double> passed = now - window_->began;
@@ -135,9 +135,11 @@ void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
   const auto carrying = has_slow_start ? std::max(passed - slow_start, passed / 2) : passed;
   rate_ = static_cast<double>(window_->bytes) / carrying.count();
   const double waiting_connections = window_->waited / passed;
-  is_limit_ = waiting_connections >= kWaitingPartMin * static_cast<double>(connections_);
+  // Connections that were added meanwhile first had to open, and to wait for their partitions' batches in flight.
+  const size_t connections = std::min(connections_, window_->connections);
+  is_limit_ = waiting_connections >= kWaitingPartMin * static_cast<double>(connections);
   if (is_limit_) rate_per_connection_ = rate_ / waiting_connections;
-  window_ = Window{.began = now};
+  window_ = Window{.began = now, .connections = connections_};
 }
 
 void LinkWidth::Become(size_t connections, TimePoint next_step_at) {

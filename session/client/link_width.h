@@ -63,6 +63,7 @@ class LinkWidth {
     TimePoint began;
     uint64_t bytes = 0;
     std::chrono::nanoseconds waited{};
+    size_t connections = 0;  // at its start
   };
 
   // More connections, which stay if the rate grows.
