@@ -12,7 +12,7 @@ absl::Status LoadingWatch::OnLoaded(const LoadProgress& progress, TimePoint now)
                        " partitions are loaded"));
   }
   if (!interrupted_()) return absl::OkStatus();
-  return absl::CancelledError(absl::StrCat("interrupted while ", progress.log_dir.string(), " was recovered: ",
+  return absl::CancelledError(absl::StrCat("interrupted while recovering ", progress.log_dir.string(), ": ",
                                            progress.loaded, " of ", progress.partitions, " partitions were loaded"));
 }
 

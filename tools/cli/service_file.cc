@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<MirrorFlow>> ReadChosenFlows(const std::string& path,
            !ChoosesCluster(target, ends.second, flow.config.target);
   });
   if (file.flows.empty())
-    return UsageError(absl::StrCat("--source and --target choose no flow of ", path, ", which has ", all));
+    return UsageError(absl::StrCat("--source and --target match no flow in ", path, ", which has ", all));
   return std::move(file.flows);
 }
 

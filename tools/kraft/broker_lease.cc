@@ -267,7 +267,8 @@ asio::awaitable<absl::Status> BrokerLease::SendHeartbeat() {
   if (response.error_code == KafkaError::kStaleBrokerEpoch && state_.epoch < 0) {
     // Nothing has used this epoch, so the next registration is like that of a new process.
     granted_epoch_ = -1;
-    co_return absl::UnavailableError("another registration has replaced this one before its first heartbeat");
+    co_return absl::UnavailableError(
+        "another registration replaced this broker's registration before the first heartbeat");
   }
   if (response.error_code == KafkaError::kStaleBrokerEpoch || response.error_code == KafkaError::kBrokerIdNotRegistered)
     co_return StaleRegistrationError(config_.broker);

@@ -37,7 +37,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ControllerConnectio
   if (is_active_ && connection_->IsUsable()) co_return connection_;
   std::vector<Endpoint> candidates = learned_;
   candidates.insert(candidates.end(), bootstrap_.begin(), bootstrap_.end());
-  absl::Status last = absl::UnavailableError("there is no controller to ask");
+  absl::Status last = absl::UnavailableError("no controller address is known");
   for (const Endpoint& candidate : candidates) {
     last = co_await Connect(candidate);
     if (last.ok()) last = co_await FindActive();
@@ -74,8 +74,9 @@ asio::awaitable<absl::Status> ControllerConnection::FindActive() {
         "controller ", name, " returned an error for DescribeCluster: ", KafkaErrorName(response.error_code), ": ",
         response.error_message.value_or("")));
   if (!cluster_id_.empty() && response.cluster_id != cluster_id_)
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("controller ", name, " belongs to cluster ", response.cluster_id, ", this is ", cluster_id_));
+    co_return absl::FailedPreconditionError(absl::StrCat("controller ", name, " belongs to cluster ",
+                                                         response.cluster_id, ", but this broker belongs to cluster ",
+                                                         cluster_id_));
   cluster_id_ = response.cluster_id;
   learned_.clear();
   for (const DescribeClusterBroker& controller : response.brokers) {
@@ -83,8 +84,7 @@ asio::awaitable<absl::Status> ControllerConnection::FindActive() {
     ids_.insert(controller.broker_id);
   }
   const auto active = std::ranges::find(response.brokers, response.controller_id, &DescribeClusterBroker::broker_id);
-  if (active == response.brokers.end())
-    co_return absl::UnavailableError("the controllers have not elected an active one yet");
+  if (active == response.brokers.end()) co_return absl::UnavailableError("no active controller has been elected yet");
   const Endpoint endpoint{active->host, static_cast<uint16_t>(active->port)};
   if (endpoint != asked->endpoint()) SLIP_CO_RETURN_IF_ERROR(co_await Connect(endpoint));
   is_active_ = true;

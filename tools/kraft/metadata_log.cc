@@ -129,7 +129,7 @@ asio::awaitable<absl::Status> MetadataLog::Fetch() {
   if (response.error_code != KafkaError::kNone || response.responses.empty() ||
       response.responses.front().partitions.empty())
     co_return absl::UnavailableError(
-        absl::StrCat("the controller refuses the metadata log: ", KafkaErrorName(response.error_code)));
+        absl::StrCat("cannot fetch the metadata log from the controller: ", KafkaErrorName(response.error_code)));
   const PartitionData& partition = response.responses.front().partitions.front();
   if (partition.error_code == KafkaError::kNone && partition.snapshot_id.end_offset >= Offset{0})
     co_return co_await FetchSnapshot(partition.snapshot_id);
@@ -154,10 +154,10 @@ absl::Status MetadataLog::HandleResponse(const PartitionData& partition) {
     case KafkaError::kOffsetOutOfRange: return OnCommittedRecordsMissing();
     case KafkaError::kClusterAuthorizationFailed:
       return absl::PermissionDeniedError(
-          "the controller refuses the metadata log: this user needs ClusterAction on the cluster");
+          "cannot fetch the metadata log from the controller: this user needs ClusterAction on the cluster");
     default:
       return absl::UnavailableError(
-          absl::StrCat("the controller refuses the metadata log: ", KafkaErrorName(partition.error_code)));
+          absl::StrCat("cannot fetch the metadata log from the controller: ", KafkaErrorName(partition.error_code)));
   }
   if (partition.diverging_epoch.end_offset >= Offset{0})
     return Truncate(partition.diverging_epoch.end_offset, partition.diverging_epoch.epoch);
@@ -224,7 +224,7 @@ asio::awaitable<absl::Status> MetadataLog::FetchSnapshot(SnapshotId id) {
     if (has_piece && error == KafkaError::kNone) error = response.topics.front().partitions.front().error_code;
     if (!has_piece || error != KafkaError::kNone)
       co_return absl::UnavailableError(
-          absl::StrCat("the controller refuses a snapshot of the metadata log: ", KafkaErrorName(error)));
+          absl::StrCat("cannot fetch a metadata snapshot from the controller: ", KafkaErrorName(error)));
     const SnapshotPiece& piece = response.topics.front().partitions.front();
     const ByteSpan bytes = piece.unaligned_records.bytes;
     if (bytes.empty() && piece.size > static_cast<int64_t>(content.size()))

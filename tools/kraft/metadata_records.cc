@@ -58,7 +58,7 @@ absl::StatusOr<MetadataRecord> DecodeMetadataRecord(ByteSpan value) {
   head.version = cursor.UnsignedVarint();
   if (cursor.failed()) return absl::DataLossError("a metadata record ends too early");
   if (frame_version != kFrameVersion)
-    return absl::UnimplementedError(absl::StrCat("a metadata record has frame version ", frame_version));
+    return absl::UnimplementedError(absl::StrCat("a metadata record has unsupported frame version ", frame_version));
   head.fields = value.subspan(cursor.position());
   return DecodeAnyOf(head, static_cast<MetadataRecord*>(nullptr));
 }

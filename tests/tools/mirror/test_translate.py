@@ -55,7 +55,7 @@ MISTAKES = (
     ('\0v1\n{"orders":{"0":1}}', (), "at which a Spark query began"),
     ('v1\n{"orders":{"0":1}}\n{"orders":{"0":2}}', (), "folder offsets"),
     (of_spark('{"orders":{"0":1}}', version="v3"), (), "only v1 and v2"),
-    (of_spark('{"logOffset":3}'), (), "without offsets of Kafka"),
+    (of_spark('{"logOffset":3}'), (), "without Kafka offsets"),
     (of_spark('{"orders":{"0":1}}', '{"orders":{"0":1'), (), "source 2 is not one JSON object"),
     ("partition:0,offset:1", (), "add --topic"),
     ("partition:0,offset:1", ("--topic", "orders.*"), "has topic 'orders.*'"),

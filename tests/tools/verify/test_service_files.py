@@ -115,7 +115,7 @@ class ServiceFilesTest(TwoLeadersTestCase):
     def test_flags_that_contradict_the_file_are_refused(self):
         config = self.mirror_file(BOTH_WAYS)
         for words, command in (("leave out --topic-prefix", ("verify", "--complete", "--topic-prefix", "x.")),
-                               ("choose no flow", ("verify", "--complete", "--source", "north")),
+                               ("match no flow", ("verify", "--complete", "--source", "north")),
                                ("choose one with --source", ("verify", "--records")),
                                ("choose one with --source", ("mirror", "translate")),
                                ("--rename", ("mirror", "translate", "--rename", "a=b")),

@@ -54,7 +54,8 @@ void AddBackupGapProperty(PropertyTable& table, bool& accepts_gaps) {
   const auto set = [&accepts_gaps](absl::string_view choice) {
     if (!IsWord(choice, "continue"))
       return absl::InvalidArgumentError(
-          "is not continue. A backup never stops at a gap; without this option, --until exits with code 5 after one");
+          "must be 'continue', because a backup never stops at a gap. Without this option, --until exits with code 5 "
+          "after a gap");
     accepts_gaps = true;
     return absl::OkStatus();
   };

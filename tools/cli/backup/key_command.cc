@@ -87,7 +87,8 @@ absl::Status RunBackupKey(const BackupKeyFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(BackupSettings settings, ReadBackupSettings(flags.backup));
   if (settings.run.dry_run && flags.action != "list")
     return UsageError("dry.run=true is only for `backup`; remove that setting");
-  if (settings.key_file.empty()) return UsageError("--key-file is required, with a key that the backup has");
+  if (settings.key_file.empty())
+    return UsageError("--key-file is required: pass a file with one of the backup's current keys");
   SLIP_ASSIGN_OR_RETURN(const Secret key, ReadKeyFile("--key-file", settings.key_file));
   Secret new_key;
   if (!flags.new_key_file.empty()) {

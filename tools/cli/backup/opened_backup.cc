@@ -130,7 +130,7 @@ absl::Status ReportBackupAge(const OpenedBackup& backup, const std::string& age_
     return absl::OkStatus();  // the flag has checked it
   return WithExitCode(
       absl::FailedPreconditionError(absl::StrCat(text, ", and --max-age is ", age_max, "; check that the backup to ",
-                                                 backup.store->location(), " runs")),
+                                                 backup.store->location(), " is running")),
       ExitCode::kDivergence);
 }
 

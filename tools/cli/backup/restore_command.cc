@@ -230,7 +230,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
 
 absl::Status RunRestore(const RestoreFlags& flags) {
   if (flags.log_dir.empty() && flags.target.empty() && !flags.check && !flags.dry_run)
-    return UsageError("--target or --log-dir is required, or --check or --dry-run");
+    return UsageError("one of --target, --log-dir, --check or --dry-run is required");
   SLIP_RETURN_IF_ERROR(CheckRangeFlags(flags));
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
   if (!flags.scrub.empty()) return RunScrub(flags);

@@ -115,17 +115,18 @@ absl::Status ReadAddresses(const LeadFlags& flags, LeadOptions& options) {
       flags.advertise.empty() ? std::vector<std::string>(addresses.size()) : SplitListeners(flags.advertise);
   if (advertised.size() != addresses.size())
     return absl::InvalidArgumentError(absl::StrCat("--advertise needs one address for each of the ", addresses.size(),
-                                                   " in --listen, in the same order"));
+                                                   " listeners in --listen, in the same order"));
   options.listeners.clear();
   for (size_t i = 0; i < addresses.size(); ++i) {
     SLIP_ASSIGN_OR_RETURN(LeadListener listener, ReadListener(addresses[i], advertised[i]));
     if (addresses.size() > 1 && absl::StrContains(advertised[i], "://") &&
         !absl::StartsWith(advertised[i], listener.name + "://"))
       return absl::InvalidArgumentError(absl::StrCat("--advertise has '", advertised[i], "' where --listen has ",
-                                                     listener.name, ": write both in the same order"));
+                                                     listener.name,
+                                                     ": list the listeners in the same order in both flags"));
     if (std::ranges::count(options.listeners, listener.name, &LeadListener::name) > 0)
       return absl::InvalidArgumentError(absl::StrCat("--listen has two listeners with the name ", listener.name,
-                                                     ": begin each address with a NAME:// of its own"));
+                                                     ": begin each address with a different NAME://"));
     options.listeners.push_back(std::move(listener));
   }
   return absl::OkStatus();

@@ -103,7 +103,7 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
   const bool may_be_time = !std::ranges::all_of(flags.offset, absl::ascii_isdigit);
   if (flags.offset.find(':') == 1)
     return absl::InvalidArgumentError(
-        "--offset: write a time with two digits, as in 09:30, and a partition with --partition");
+        "--offset: write the hour with two digits, as in 09:30; to choose a partition, use --partition");
   if (const auto time = ParsePointInTime(flags.offset); may_be_time && time.ok() && *time) {
     config.start = std::max(**time, Timestamp{0});
     return absl::OkStatus();

@@ -134,9 +134,11 @@ absl::Status ConsumedTopic::TakeTopic(const std::vector<TopicEvent>& events) {
   if (is_missing && source_.FateOf(config_.topic) == TopicFate::kDeleted)
     return absl::NotFoundError(absl::StrCat("there is no topic ", config_.topic));
   if (is_missing && !source_.is_settled())
-    return absl::UnavailableError(absl::StrCat("topic ", config_.topic, " has another id; asking another broker"));
+    return absl::UnavailableError(
+        absl::StrCat("topic ", config_.topic, " has an unexpected topic id; asking another broker"));
   if (is_missing)
-    return absl::UnavailableError(absl::StrCat("the cluster does not know topic ", config_.topic, " now"));
+    return absl::UnavailableError(
+        absl::StrCat("topic ", config_.topic, " is currently missing from the cluster's metadata"));
   const TopicMetadata& topic = found->second;
   if (topic.error == KafkaError::kTopicAuthorizationFailed)
     return absl::PermissionDeniedError(
@@ -158,7 +160,7 @@ absl::Status ConsumedTopic::TakeTopic(const std::vector<TopicEvent>& events) {
   }
   if (partitions_.empty() && config_.partition)
     return absl::NotFoundError(absl::StrCat("topic ", config_.topic, " has no partition ", *config_.partition,
-                                            "; they are numbered from 0 to ", topic.partitions.size() - 1));
+                                            "; its partitions are numbered from 0 to ", topic.partitions.size() - 1));
   return absl::OkStatus();
 }
 

@@ -271,7 +271,8 @@ void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const
 
 absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   if (config.transactional_id || !flags.reader_properties.empty())
-    return UsageError("--property and transactional.id are for lines from stdin, and not for --from-log-dir");
+    return UsageError(
+        "--property and transactional.id apply only to input from stdin, and cannot be used with --from-log-dir");
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, BlameFlag("--exclude", TopicPatterns::Parse(flags.exclude)));
   config.max_request_size = std::max(config.max_request_size, kRequestBytesMin);
   config.buffer_memory = std::max(config.buffer_memory, kBufferBytesMin);

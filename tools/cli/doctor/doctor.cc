@@ -108,8 +108,8 @@ class DoctorReport {
 absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string& path) {
   if (options.given.empty() && options.properties.empty()) return absl::OkStatus();
   return UsageError(
-      absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first, " is for follow, and ", path,
-                   " is the file of a mirror, which already defines what to check: remove one of the two"));
+      absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first, " is for follow, but ", path,
+                   " configures a mirror, which already defines what to check: remove either the flag or --config"));
 }
 
 absl::Status RefuseFlagsOfMirror(MirrorFlags flags, bool is_listing) {
@@ -117,7 +117,7 @@ absl::Status RefuseFlagsOfMirror(MirrorFlags flags, bool is_listing) {
   if (is_listing) flags.given.erase("--group");
   if (flags.given.empty() && flags.target_config.empty()) return absl::OkStatus();
   return UsageError(absl::StrCat(flags.given.empty() ? "--target-config" : flags.given.begin()->first,
-                                 " needs --source and --target, or the file of a mirror"));
+                                 " needs --source and --target, or a mirror's configuration file"));
 }
 
 // Returns the patterns of --group; without that flag, one that matches all groups.
@@ -210,7 +210,7 @@ absl::Status ListSourcesOfFlows(const MirrorFlags& flags, bool json) {
 
 absl::Status RunDoctorForBackup(const FollowOptions& options, const DoctorFlags& flags) {
   if (options.given.contains("--log-dir"))
-    return UsageError(absl::StrCat("--log-dir is for follow, and ", options.config, " is the file of a backup"));
+    return UsageError(absl::StrCat("--log-dir is for follow, but ", options.config, " configures a backup"));
   const BackupFlags of_backup{
       .use = BackupUse::kWrite, .config = options.config, .properties = options.properties, .given = options.given};
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(of_backup));

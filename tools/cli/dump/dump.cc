@@ -74,7 +74,7 @@ absl::Status DumpAll(FileIo& io, const std::filesystem::path& path, const DumpOp
   if (names.ok()) {
     SLIP_ASSIGN_OR_RETURN(const bool known, DumpDirectory(io, path, options, report, *names));
     if (known) return absl::OkStatus();
-    return absl::NotFoundError(absl::StrCat(path.native(), " holds no file of a log dir or a partition"));
+    return absl::NotFoundError(absl::StrCat(path.native(), " contains no Kafka log dir or partition files"));
   }
   SLIP_ASSIGN_OR_RETURN(const bool known, DumpFile(io, path, options, report));
   if (known) return absl::OkStatus();

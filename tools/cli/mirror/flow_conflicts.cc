@@ -42,10 +42,10 @@ absl::Status CheckThatFlowsStayApart(const MirrorFlows& flows) {
         continue;  // MirrorMaker 2 leaves one in every cluster, and nobody needs a copy
       const auto [writer, is_first] = writers.try_emplace({flow.config.mirror_maker.target, topic.target}, flow.name);
       if (!is_first)
-        return absl::InvalidArgumentError(
-            absl::StrCat("flows ", writer->second, " and ", flow.name, " would both write topic ", topic.target,
-                         ", but a copy has one source. Add it to topics.exclude of one flow, or ",
-                         flow.config.names.has_rules() ? "change topics.rename" : "use DefaultReplicationPolicy"));
+        return absl::InvalidArgumentError(absl::StrCat(
+            "flows ", writer->second, " and ", flow.name, " would both write topic ", topic.target,
+            ", but a target topic can have only one source. Add the topic to topics.exclude of one flow, or ",
+            flow.config.names.has_rules() ? "change topics.rename" : "use DefaultReplicationPolicy"));
     }
   }
   return absl::OkStatus();

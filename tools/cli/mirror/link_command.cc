@@ -89,7 +89,7 @@ class LinkTask final : public BrokerTask {
     const bool dry_run = flags.dry_run;
     if (promoted_) {
       const std::optional<std::string> completed = linked_.DescribeCompleted(topics);
-      if (!completed) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to end");
+      if (!completed) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to exit");
       tell(*completed);
       co_return absl::OkStatus();
     }
@@ -255,8 +255,9 @@ absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConf
 
 absl::Status RunPromote(const PromoteFlags& flags) {
   if (IsMirrorFile(flags.target_config))
-    return UsageError(absl::StrCat(flags.target_config, " is a file of MirrorMaker 2, and only a link needs promote. ",
-                                   "To end a mirror, pass the file to `verify --complete --config`, and then stop it"));
+    return UsageError(
+        absl::StrCat(flags.target_config, " is a MirrorMaker 2 file, and only a link needs promote. ",
+                     "To end a mirror, pass the file to `verify --complete --config`, and then stop the mirror"));
   SLIP_ASSIGN_OR_RETURN(const std::string command, WithExitCode(PrintPromoteCommand(flags), ExitCode::kUsage));
   SLIP_ASSIGN_OR_RETURN(const JoinSettings settings, ReadTargetConfig(flags.target_config));
   absl::Status called;

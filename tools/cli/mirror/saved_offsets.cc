@@ -190,8 +190,8 @@ absl::StatusOr<std::vector<SavedOffsets>> ReadSparkCheckpoint(absl::string_view 
   std::vector<absl::string_view> lines = absl::StrSplit(text, '\n', absl::SkipWhitespace());
   for (absl::string_view& line : lines) line = absl::StripAsciiWhitespace(line);
   if (lines[0] != "v1" && lines[0] != "v2")
-    return absl::InvalidArgumentError(absl::StrCat("is a checkpoint of Spark in the format '", SavedExcerpt(lines[0]),
-                                                   "'; only v1 and v2 are known"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("is a Spark checkpoint in the format '", SavedExcerpt(lines[0]), "'; only v1 and v2 are known"));
   if (lines.size() < 3 || !absl::StrContains(lines[1], "\"batchWatermarkMs\""))
     return absl::InvalidArgumentError(absl::StrCat("is not Spark's offsets/N", kWhichSparkFile));
   std::vector<SavedOffsets> saved(2);
@@ -201,11 +201,11 @@ absl::StatusOr<std::vector<SavedOffsets>> ReadSparkCheckpoint(absl::string_view 
     absl::StatusOr<SavedOffsets> source = ReadSparkSource(lines[i], lines[0] == "v2");
     if (!source.ok())
       return absl::InvalidArgumentError(
-          absl::StrCat("is a checkpoint of Spark whose source ", i - 1, " ", source.status().message()));
+          absl::StrCat("is a Spark checkpoint whose source ", i - 1, " ", source.status().message()));
     saved.push_back(*std::move(source));
   }
   if (std::ranges::all_of(saved, [](const SavedOffsets& each) { return each.form == OffsetsForm::kNone; }))
-    return absl::InvalidArgumentError("is a checkpoint of Spark without offsets of Kafka");
+    return absl::InvalidArgumentError("is a Spark checkpoint without Kafka offsets");
   return saved;
 }
 

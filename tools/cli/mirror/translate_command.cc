@@ -107,7 +107,7 @@ asio::awaitable<absl::Status> TranslateAndPrint(OffsetTranslator& translator, st
   }
   if (failed > 0)
     co_return absl::FailedPreconditionError(Counted(failed, "offset is", "offsets are") +
-                                            " not translated, so none is printed");
+                                            " not translated, so no offsets are printed");
   for (const SavedOffsets& line : lines) PrintTo(stdout, "{}\n", FormatSavedOffsets(line));
   co_return absl::OkStatus();
 }

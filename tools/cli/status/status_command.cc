@@ -49,12 +49,14 @@ absl::StatusOr<HttpResponse> Call(const ControlFlags& flags, const std::string& 
   SLIP_ASSIGN_OR_RETURN(const Endpoint server, BlameFlag("--http", ParseEndpoint(address)));
   absl::StatusOr<HttpResponse> response = CallHttp(server, path, json, kCallMax);
   if (!response.ok())
-    return WithExitCode(absl::UnavailableError(
-                            absl::StrCat(response.status().message(), "; is a slipstream running there with --http?")),
-                        ExitCode::kCannotStart);
+    return WithExitCode(
+        absl::UnavailableError(absl::StrCat(response.status().message(),
+                                            "; check that Slipstream is running with --http at that address")),
+        ExitCode::kCannotStart);
   if (IsTooLargeToParse(response->body))
-    return absl::FailedPreconditionError(
-        absl::StrCat(flags.http, ": the response has too many values; is a slipstream running there with --http?"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        flags.http,
+        ": the response has too many values; check that Slipstream is running with --http at that address"));
   if (response->status == 200) return response;
   const nlohmann::json body = nlohmann::json::parse(response->body, nullptr, false);
   const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
@@ -76,7 +78,7 @@ absl::Status RunStatusCommand(const ControlFlags& given) {
   SLIP_ASSIGN_OR_RETURN(const HttpResponse response, Call(flags, "/status", ""));
   const nlohmann::json status = nlohmann::json::parse(response.body, nullptr, false);
   absl::Status foreign =
-      absl::FailedPreconditionError(absl::StrCat(flags.http, ": the response is not the status of a slipstream"));
+      absl::FailedPreconditionError(absl::StrCat(flags.http, ": the response is not a Slipstream status report"));
   if (!status.is_object() || !status.contains("partition_states")) return foreign;
 
   try {

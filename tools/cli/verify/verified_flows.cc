@@ -29,7 +29,8 @@ absl::Status RefuseFlagsBesideFlows(const VerifyFlags& flags) {
   for (const auto& [flag, is_given] : replaced)
     if (is_given)
       return absl::InvalidArgumentError(absl::StrCat(
-          flags.configs.front(), " is a file of MirrorMaker 2, which has the clusters and names; leave out ", flag));
+          flags.configs.front(),
+          " is a MirrorMaker 2 file, which already defines the clusters and topic names; leave out ", flag));
   return absl::OkStatus();
 }
 

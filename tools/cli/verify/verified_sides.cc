@@ -66,7 +66,7 @@ absl::StatusOr<std::string> ReadBrokersOfSide(const WrittenSide& written, bool h
     }
     if (pattern.empty() && !has_topic_flag)
       return absl::InvalidArgumentError(absl::StrCat(
-          "'", written.text, "' names no topics: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX is expected, or --topic"));
+          "'", written.text, "' names no topics: write kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX, or add --topic"));
   }
   SLIP_ASSIGN_OR_RETURN(side.brokers, ParseEndpoints(brokers));
   return std::string(pattern);

@@ -76,7 +76,8 @@ absl::Status CheckVerifyFlags(const VerifyFlags& flags, const VerifiedSide& a, c
   if (!flags.age_max.empty() && !has_backup)
     return absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is a backup");
   if (flags.options.records && !flags.options.complete && !has_backup && (!a.is_cluster() || !b.is_cluster()))
-    return absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX");
+    return absl::InvalidArgumentError(
+        "--records compares two clusters: write both sides as kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX");
   return absl::OkStatus();
 }
 

@@ -91,8 +91,9 @@ bool MayAskOthers(ApiKey api, const ClientRights& rights) {
 
 absl::Status CheckSize(const ClientRequest& from) {
   if (from.body.size() <= kForwardedBytesMax) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat(ApiKeyName(from.header.api_key), " of ", from.body.size(),
-                                                   " bytes, at most ", kForwardedBytesMax, " are passed on"));
+  return absl::ResourceExhaustedError(absl::StrCat(ApiKeyName(from.header.api_key), " request has ", from.body.size(),
+                                                   " bytes, but this broker forwards at most ", kForwardedBytesMax,
+                                                   " bytes"));
 }
 
 absl::Status OnlyKafkaResponds(ApiKey api) {

@@ -48,7 +48,7 @@ absl::Status AddOverride(const std::string& host, int32_t connections_max, std::
   asio::ip::tcp::resolver resolver(io);
   boost::system::error_code error;
   const auto found = resolver.resolve(host, "", error);
-  if (error) return absl::InvalidArgumentError(absl::StrCat("'", host, "' has no address: ", error.message()));
+  if (error) return absl::InvalidArgumentError(absl::StrCat("cannot resolve host '", host, "': ", error.message()));
   for (const auto& entry : found) overrides[HostAsJavaWritesIt(entry.endpoint().address())] = connections_max;
   return absl::OkStatus();
 }

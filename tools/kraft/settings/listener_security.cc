@@ -117,9 +117,10 @@ absl::StatusOr<SaslServerConfig> ReadLogins(const WrittenSecurity& of_listener, 
     if (!mechanism.ok() || !UsesPassword(*mechanism))
       works = absl::InvalidArgumentError("Slipstream does not support this SASL mechanism for clients");
     else if (of_listener.contains(absl::StrCat(absl::AsciiStrToLower(name), ".sasl.server.callback.handler.class")))
-      works = absl::InvalidArgumentError("a Java class checks its passwords (sasl.server.callback.handler.class)");
+      works = absl::InvalidArgumentError(
+          "Slipstream cannot run the Java class that checks passwords (sasl.server.callback.handler.class)");
     else if (*mechanism == SaslMechanism::kPlain && !of_listener.contains("plain.sasl.jaas.config"))
-      works = absl::InvalidArgumentError("no plain.sasl.jaas.config lists its users");
+      works = absl::InvalidArgumentError("plain.sasl.jaas.config, which lists the users, is not set");
     else if (*mechanism == SaslMechanism::kPlain)
       works = ReadPlainUsers(of_listener, "plain.sasl.jaas.config", sasl);
     if (works.ok())

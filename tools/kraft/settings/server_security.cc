@@ -43,15 +43,18 @@ absl::Status ReadUsers(const WrittenSecurity& written, SaslServerConfig& sasl) {
   for (const std::string& name : SplitList(mechanisms)) {
     const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(name);
     if (!mechanism.ok() || !UsesPassword(*mechanism))
-      return absl::InvalidArgumentError(absl::StrCat("sasl.enabled.mechanisms = '", mechanisms,
-                                                     "' has more than PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("sasl.enabled.mechanisms = '", mechanisms,
+                       "' lists an unsupported mechanism; use only PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512"));
     sasl.mechanisms.push_back(*mechanism);
   }
   if (sasl.mechanisms.empty())
-    return absl::InvalidArgumentError("sasl.enabled.mechanisms is missing: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512");
+    return absl::InvalidArgumentError(
+        "sasl.enabled.mechanisms is missing: set it to one or more of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512");
   if (ValueOf(written, "sasl.jaas.config").empty())
     return absl::InvalidArgumentError(
-        "sasl.jaas.config is missing, which lists the users: org.apache.kafka.common.security.plain.PlainLoginModule "
+        "sasl.jaas.config is missing; it must list the users, as in: "
+        "org.apache.kafka.common.security.plain.PlainLoginModule "
         "required user_NAME=\"PASSWORD\" user_OTHER=\"PASSWORD\";");
   return ReadPlainUsers(written, "sasl.jaas.config", sasl);
 }
@@ -156,8 +159,8 @@ absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<Wri
     if (value.empty() || value != ValueOfIgnored(ignored, key)) continue;
     if (key == "authorizer.class.name" && !IsLoopback(listen))
       return absl::InvalidArgumentError(absl::StrCat(
-          place, ": authorizer.class.name: lead has no ACLs: every client that can connect may read, write and ",
-          "delete everything: remove the setting if that is right, or use join, which obeys ACLs"));
+          place, ": authorizer.class.name: lead has no ACLs, so every client that can connect may read, write and ",
+          "delete everything. Remove the setting if that is acceptable, or use join, which enforces ACLs"));
     const std::vector<std::string> parts = absl::StrSplit(key, absl::MaxSplits('.', 3));
     const bool of_other = absl::StartsWith(key, "listener.name.") && parts.size() == 4;
     if (of_other && of_controllers.contains(absl::AsciiStrToLower(parts[2]))) continue;

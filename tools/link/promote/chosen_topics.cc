@@ -35,7 +35,7 @@ absl::StatusOr<ChoiceToPromote> ChooseTopics(const TopicPatterns& patterns,
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, patterns.FindMisses(known));
   if (!misses.empty())
     return absl::NotFoundError(absl::StrCat("--topic '", misses.front(), "' matches no topic of the link, which ",
-                                            of_link, "; a pattern must match a whole name, as the source has it"));
+                                            of_link, "; a pattern must match the whole name of a source topic"));
 
   SLIP_ASSIGN_OR_RETURN(const ResolvedSelection of_known, ResolveSelection(NameKind::kTopic, patterns, {}, known));
   for (const UnmatchedTerm& term : of_known.unmatched) choice.unmatched.push_back(term.text);

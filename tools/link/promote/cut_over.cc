@@ -246,8 +246,9 @@ asio::awaitable<absl::Status> CutOver::End() {
         first_moving, "the link does not copy it, and it is not yet reassigned to its final replicas");
     if (absl::IsCancelled(left)) co_return left;
     if (const std::optional<TopicPartition> alone = FindOnlyInSyncHere(parts_.member.image(), parts_.self))
-      co_return absl::UnavailableError(absl::StrCat(
-          alone->ToString(), " has no other in-sync replica; start its brokers, or wait for its reassignment"));
+      co_return absl::UnavailableError(
+          absl::StrCat(alone->ToString(),
+                       " has no other in-sync replica; start the partition's brokers, or wait for its reassignment"));
     if (!left.ok()) tell_(absl::StrCat(left.message(), "; check its replicas, and reassign it"));
   }
   if (link_.has_target() && told_absent_.empty())  // else the audit names the partitions of the broker that is down

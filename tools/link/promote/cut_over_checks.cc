@@ -86,7 +86,7 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
     };
     if (std::ranges::all_of(SplitTerms(config.topics), is_finished)) co_return true;
     co_return absl::UnavailableError(
-        "the source does not respond, so it is not known whether it has topics that no earlier run has promoted");
+        "the source does not respond, so promote cannot check for source topics that are not promoted yet");
   }
   if (link_.config().failback) SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
   // The same log dir may serve a link for further topics, or for the same ones with --failback.
@@ -114,7 +114,8 @@ asio::awaitable<absl::Status> CutOver::CheckFinishedTopics() {
     if (!IsWanted(name, link_.config()).value_or(true)) continue;
     if (is_by_topic() && !order_.topics.Matches(name).value_or(true)) continue;
     if (!link_.has_source())
-      co_return absl::UnavailableError("the source does not respond, so it is not known whether it has new records");
+      co_return absl::UnavailableError(
+          "the source does not respond, so promote cannot check the source for new records");
     const auto there = link_.source_metadata().topics.find(name);
     if (there == link_.source_metadata().topics.end()) continue;
     PromotedTopic& known = finished[name] = topic;
@@ -177,7 +178,7 @@ absl::Status CutOver::CheckPartitions() const {
           absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
                        partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
                        partition->copy.state() == MirrorState::kGap ? "" : "; fix the cause",
-                       ", or promote it as it is with --excuse partition:", name.ToString()));
+                       ", or promote the partition as it is with --excuse partition:", name.ToString()));
   return absl::OkStatus();
 }
 

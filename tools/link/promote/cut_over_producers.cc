@@ -131,7 +131,7 @@ absl::Status CutOver::StillWritten() const {
       "records still arrive at the source in ",
       topics.empty() ? "these topics" : NameSomeTopics(std::vector<std::string>(topics.begin(), topics.end())),
       ", from ", producers.empty() ? "producers whose ids the link does not know" : NameSomeProducers(producers),
-      "; stop them, then try again"));
+      "; stop the producers, then try again"));
 }
 
 asio::awaitable<absl::Status> CutOver::CheckNoTransactionIsOpen() {

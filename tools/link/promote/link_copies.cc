@@ -69,7 +69,8 @@ absl::Status LinkCopies::CheckLogDirs() const {
   const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   return absl::FailedPreconditionError(absl::StrCat(
       "no broker can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. ",
-      "Mount it and restart the link, or if it is lost, run kafka-leader-election.sh --bootstrap-server ",
+      "Mount the log dir and restart the link, or if the log dir is lost, run kafka-leader-election.sh "
+      "--bootstrap-server ",
       others.empty() ? "TARGET" : others.begin()->second.ToString(), " --election-type UNCLEAN --topic ", lost->topic,
       " --partition ", lost->partition));
 }

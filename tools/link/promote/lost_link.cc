@@ -85,10 +85,10 @@ absl::Status LostLink::CheckImageNeedsNoLog() const {
   for (const auto& [id, topic] : image_.topics())
     for (const auto& [number, partition] : topic.partitions)
       if (DependsOnLink(partition))
-        return absl::FailedPreconditionError(
-            absl::StrCat("the log dir is empty, but only broker ", config_.broker.value, " was in sync in ",
-                         partition.partition.ToString(), " of the target. Mount its disk, or if that is lost, run ",
-                         "slipstream mirror promote --without-source"));
+        return absl::FailedPreconditionError(absl::StrCat(
+            "the log dir is empty, but only broker ", config_.broker.value, " was in sync in ",
+            partition.partition.ToString(), " of the target. Mount the log dir's disk, or if the disk is lost, run ",
+            "slipstream mirror promote --without-source"));
   return absl::OkStatus();
 }
 

@@ -42,8 +42,8 @@ asio::awaitable<absl::Status> TakeIdsOfBroker(TaskGroup& tasks, Connection& conn
     // After a cancellation, the next call reports the closed connection.
     if (!goes_on && !tasks.cancelled())
       co_return WithKafkaError(
-          absl::FailedPreconditionError(
-              absl::StrCat("broker ", id.value, " gives out no producer ids: ", KafkaErrorName(response.error_code))),
+          absl::FailedPreconditionError(absl::StrCat(
+              "broker ", id.value, " did not allocate producer ids: ", KafkaErrorName(response.error_code))),
           response.error_code);
   }
   co_return absl::OkStatus();
@@ -92,7 +92,7 @@ asio::awaitable<absl::Status> TargetProducerIds::TakeBlock(ControllerConnection&
   AllocateProducerIdsResponse block;
   SLIP_CO_RETURN_IF_ERROR(co_await controller.Call(request, block));
   if (block.error_code != KafkaError::kNone)
-    co_return WithKafkaError(absl::UnavailableError(absl::StrCat("the controller gives out no producer ids: ",
+    co_return WithKafkaError(absl::UnavailableError(absl::StrCat("the controller did not allocate producer ids: ",
                                                                  KafkaErrorName(block.error_code))),
                              block.error_code);
   next_ = std::max(next_, block.producer_id_start + block.producer_id_len);

@@ -256,7 +256,7 @@ asio::awaitable<void> LinkAudit::Ask(AuditCheck check) {
 asio::awaitable<void> LinkAudit::AskCopy() {
   co_await copy_->AskAsCopy(facts_);
   for (TopicFacts& topic : facts_.topics)
-    if (uncopied_.contains(topic.name)) topic.copy = absl::NotFoundError("the link has no copy");
+    if (uncopied_.contains(topic.name)) topic.copy = absl::NotFoundError("the link has no copy of this topic");
   AcceptStartsOfFailback(AddStartsOfFollowers());
 }
 

@@ -189,7 +189,7 @@ class HttpTest(ProgramTestCase):
 
     def test_status_refuses_responses_that_it_cannot_parse(self):
         bodies = {"too many values": [b"[" * 1_000_000, b"[" + b"{}," * 3_000_000 + b"{}]"],
-                  "not the status of a slipstream": [b'{"partition_states": [7]}', b'{"partition_states": [], "failed": "no"}']}
+                  "not a Slipstream status report": [b'{"partition_states": [7]}', b'{"partition_states": [], "failed": "no"}']}
         for words, body in [(error, each) for error, listed in bodies.items() for each in listed]:
             with self.subTest(body[:40]), socket.create_server(("127.0.0.1", 0)) as server:
                 server.settimeout(60)
