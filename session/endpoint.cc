@@ -105,7 +105,8 @@ absl::StatusOr<std::vector<Endpoint>> ParseEndpoints(absl::string_view text) {
     }
     endpoints.push_back(*std::move(endpoint));
   }
-  if (endpoints.empty()) return absl::InvalidArgumentError(absl::StrCat("'", text, "' names no broker: HOST:PORT"));
+  if (endpoints.empty())
+    return absl::InvalidArgumentError(absl::StrCat("'", text, "' contains no broker address; expected HOST:PORT"));
   return endpoints;
 }
 

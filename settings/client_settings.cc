@@ -71,7 +71,7 @@ absl::Status ApplyClientOptions(const ClientOptions& options, PropertyTable& tab
       if (table.Has(key) && !is_of_clients(key))
         return absl::InvalidArgumentError(absl::StrCat(
             "--property ", key,
-            " has no effect here: only settings of connections, TLS and SASL do; --help lists the flags for the rest"));
+            " has no effect here: only connection, TLS and SASL settings apply; see --help for other options"));
     }
     SLIP_RETURN_IF_ERROR(table.ApplyFlags(own));
   }

@@ -69,7 +69,7 @@ void AddLogProperties(PropertyTable& table, LogConfig& log) {
           "delete: old segments are deleted; compact: the newest record of each key is kept; compact,delete: both",
           [&log](absl::string_view value) {
             if (SetCleanupPolicy(absl::AsciiStrToLower(value), log)) return absl::OkStatus();
-            return absl::InvalidArgumentError("is none of delete, compact and compact,delete");
+            return absl::InvalidArgumentError("must be 'delete', 'compact' or 'compact,delete'");
           },
           [&log] {
             if (log.cleanup_compact) return log.cleanup_delete ? "compact,delete" : "compact";

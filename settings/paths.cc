@@ -73,8 +73,8 @@ absl::Status CheckLogDirs(FileIo& io, const std::vector<std::string>& paths) {
   std::vector<std::filesystem::path> known;
   for (const std::string& path : paths) {
     if (const std::string mistake = io.Exists(path) ? "" : MistakeIn(path); !mistake.empty())
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", path, "' does not exist, and ", mistake, "; create it first if that is meant"));
+      return absl::InvalidArgumentError(absl::StrCat("'", path, "' does not exist, and ", mistake,
+                                                     "; if the path is correct, create the directory first"));
     std::error_code unreadable;  // ignored: opening the directory gives a better error
     std::filesystem::path whole = std::filesystem::weakly_canonical(path, unreadable) / "";
     if (unreadable) continue;

@@ -184,7 +184,7 @@ absl::Status PropertyTable::CheckKeys(const std::vector<WrittenSetting>& setting
     unknown.push_back(absl::StrCat("and ", all - kUnknownKeysNamedMax, " more"));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat(absl::StrJoin(unknown, "; "), " (", help_command_, " lists all of them)"));
+      absl::StrCat(absl::StrJoin(unknown, "; "), " (", help_command_, " lists all settings)"));
 }
 
 absl::Status PropertyTable::Set(WrittenSetting setting, const Replace& replace) {

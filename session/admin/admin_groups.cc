@@ -243,9 +243,9 @@ asio::awaitable<Admin::OffsetsOfGroups::Results> Admin::ReadOffsetsAt(BrokerId c
   for (const std::string& id : groups) {
     if (!broker.ok()) ForgetCoordinator(id);
     if (results.contains(id)) continue;
-    results.emplace(id, failure.ok()
-                            ? absl::UnavailableError(absl::StrCat("the ", cluster_, " sends no offsets of group ", id))
-                            : failure);
+    results.emplace(
+        id, failure.ok() ? absl::UnavailableError(absl::StrCat("the ", cluster_, " returned no offsets for group ", id))
+                         : failure);
   }
   co_return results;
 }

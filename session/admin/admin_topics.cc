@@ -285,7 +285,7 @@ Admin::Result<std::vector<absl::Status>> Admin::CreateAcls(std::vector<AclCreati
     const size_t count = results.size() + request.creations.size();
     for (const AclCreationResult& result : response.results)
       results.push_back(Refusal("creating ACLs", result.error_code, result.error_message));
-    results.resize(count, absl::UnavailableError("the response lacks an ACL"));
+    results.resize(count, absl::UnavailableError("the CreateAcls response has no result for this ACL"));
   }
   co_return results;
 }

@@ -52,10 +52,11 @@ absl::StatusOr<ClusterMetadata> Read(const MetadataResponse& response, const End
                                      const std::string& known_id) {
   if (response.error_code == KafkaError::kRebootstrapRequired)
     return absl::UnavailableError(
-        absl::StrCat("broker ", broker.ToString(), " sends its clients back to the bootstrap servers"));
+        absl::StrCat("broker ", broker.ToString(), " asked the client to reconnect to the bootstrap servers"));
   // This broker has not caught up with its controller yet.
   if (response.brokers.empty())
-    return absl::UnavailableError(absl::StrCat("broker ", broker.ToString(), " knows of no brokers yet"));
+    return absl::UnavailableError(
+        absl::StrCat("broker ", broker.ToString(), " returned metadata with no brokers; it may still be starting"));
   ClusterMetadata metadata = ClusterMetadata::From(response);
   if (metadata.cluster_id.empty()) metadata.cluster_id = known_id;
   if (!known_id.empty() && metadata.cluster_id != known_id)

@@ -107,8 +107,8 @@ asio::awaitable<absl::Status> Connection::ExchangeSasl(BegunLogin& login) {
                                                       config_.security.uses_tls() ? "SSL" : "PLAINTEXT",
                                                       ", or name another listener"));
   if (offered.error_code != KafkaError::kNone)
-    co_return absl::UnauthenticatedError(absl::StrCat("it does not offer sasl.mechanism ", handshake.mechanism,
-                                                      ", but ", absl::StrJoin(offered.mechanisms, ", ")));
+    co_return absl::UnauthenticatedError(absl::StrCat("the broker does not offer sasl.mechanism ", handshake.mechanism,
+                                                      "; it offers ", absl::StrJoin(offered.mechanisms, ", ")));
   authenticate_at_ = std::chrono::steady_clock::time_point::max();  // unless the broker sets a lifetime again
   SaslExchange& client = **login.exchange;
   absl::StatusOr<std::string> message = client.First();
@@ -129,7 +129,7 @@ asio::awaitable<absl::Status> Connection::ExchangeSasl(BegunLogin& login) {
     // Amazon MSK limits new connections with the error code of wrong keys.
     if (response.error_code != KafkaError::kNone &&
         absl::StrContains(response.error_message.value_or(""), "Too many connects"))
-      co_return absl::ResourceExhaustedError("it throttles new connections (Too many connects)");
+      co_return absl::ResourceExhaustedError("the broker throttles new connections (Too many connects)");
     if (response.error_code != KafkaError::kNone)
       co_return absl::UnauthenticatedError(
           absl::StrCat("it refuses ", login.shown, " (", handshake.mechanism,

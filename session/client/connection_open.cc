@@ -180,8 +180,8 @@ asio::awaitable<absl::Status> Connection::CheckIdentity() {
     const absl::Status called = co_await Call(request, response);
     if (!called.ok()) co_return called;
     if (response.error_code != KafkaError::kRebootstrapRequired) co_return absl::OkStatus();
-    co_return Fail(absl::FailedPreconditionError(
-        absl::StrCat("this is not broker ", expected_node_.value, " of cluster ", expected_cluster_, " any more")));
+    co_return Fail(absl::FailedPreconditionError(absl::StrCat(
+        "this address no longer belongs to broker ", expected_node_.value, " of cluster ", expected_cluster_)));
   }
   if (!VersionFor(ApiKey::kMetadata, kMetadataWithClusterId, MetadataRequest::kVersionMax).ok())
     co_return absl::OkStatus();

@@ -113,7 +113,7 @@ absl::StatusOr<AwsCredentials> KeysOfSource(const std::string& credential_source
   if (credential_source == "Environment") return KeysOfEnvironment(outside);
   if (credential_source == "EcsContainer") return AskContainerService(outside);
   if (credential_source == "Ec2InstanceMetadata") return AskInstanceService(outside);
-  return absl::NotFoundError("it needs source_profile, credential_source or web_identity_token_file");
+  return absl::NotFoundError("the profile also needs source_profile, credential_source or web_identity_token_file");
 }
 
 // These keys last for minutes, and AWS's tool renews them.

@@ -38,7 +38,8 @@ std::optional<std::chrono::system_clock::time_point> ParseAwsTime(const std::str
 
 absl::StatusOr<AwsCredentials> MakeAwsCredentials(AwsKeys keys, const std::string& expiration, std::string origin) {
   if (keys.id.empty() || keys.secret.empty())
-    return absl::UnauthenticatedError(absl::StrCat(origin, " gives no AccessKeyId with its SecretAccessKey"));
+    return absl::UnauthenticatedError(
+        absl::StrCat(origin, " did not provide both an AccessKeyId and a SecretAccessKey"));
   return AwsCredentials{std::move(keys), ParseAwsTime(expiration), std::move(origin)};
 }
 
@@ -244,8 +245,8 @@ absl::StatusOr<AwsCredentials> AskInstanceService(const AwsOutside& outside) {
       ask("PUT", "/latest/api/token", {{"X-aws-ec2-metadata-token-ttl-seconds", "60"}});
   if (absl::IsUnavailable(token.status()) && has_responded) return token.status();
   const auto without_token = [&token] {
-    return absl::NotFoundError(
-        absl::StrCat(token.status().message(), " (in a container on EC2 its hop limit must be 2)"));
+    return absl::NotFoundError(absl::StrCat(token.status().message(),
+                                            " (in a container on EC2, the instance's metadata hop limit must be 2)"));
   };
   if (!token.ok() && outside.IsOn("AWS_EC2_METADATA_V1_DISABLED")) return without_token();
 

@@ -115,7 +115,7 @@ absl::Status CurlHandle::Prepare(const std::string& method, const std::string& u
   std::string certificates = trusted_certificates;
   curl_blob blob{certificates.data(), certificates.size(), CURL_BLOB_COPY};
   if (Set(CURLOPT_CAINFO_BLOB, &blob) != CURLE_OK)
-    return absl::UnimplementedError("a CA of your own needs libcurl 7.77 or newer");
+    return absl::UnimplementedError("a custom CA certificate needs libcurl 7.77 or newer");
   Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   return absl::OkStatus();
 }

@@ -46,7 +46,7 @@ class Login::Renewer : public std::enable_shared_from_this<Renewer> {
                                                  "provider has not responded; run slipstream doctor to see which"));
     if (credential_ != nullptr && std::chrono::steady_clock::now() < usable_until_) return credential_;
     if (!error_.ok()) return error_;
-    return absl::UnavailableError(absl::StrCat(credential_->description, " has expired, and there is no new one yet"));
+    return absl::UnavailableError(absl::StrCat(credential_->description, " has expired and has not been renewed yet"));
   }
 
   void OnRefused() {
@@ -76,7 +76,7 @@ class Login::Renewer : public std::enable_shared_from_this<Renewer> {
     try {
       std::thread([self = shared_from_this()] { self->Run(); }).detach();
     } catch (const std::system_error& thrown) {
-      return absl::UnavailableError(absl::StrCat("no thread for the login: ", thrown.what()));
+      return absl::UnavailableError(absl::StrCat("cannot start the login thread: ", thrown.what()));
     }
     is_running_ = true;
     return absl::OkStatus();
@@ -114,7 +114,7 @@ class Login::Renewer : public std::enable_shared_from_this<Renewer> {
         fetched = source.fetch(stop_);
       }).join();
     } catch (const std::system_error& thrown) {
-      return absl::UnavailableError(absl::StrCat("no thread for the login: ", thrown.what()));
+      return absl::UnavailableError(absl::StrCat("cannot start the login thread: ", thrown.what()));
     }
     return fetched;
   }

@@ -27,9 +27,9 @@ absl::StatusOr<BatchMemory::Bytes> BatchMemory::Take(size_t bytes, std::chrono::
     waiting_.erase(place);
     changed_.notify_all();  // the next one may be served too
     if (!in_time)
-      return absl::ResourceExhaustedError(absl::StrCat("no memory for ", bytes,
+      return absl::ResourceExhaustedError(absl::StrCat("the producer's buffer has no space for ", bytes,
                                                        " more bytes: records are sent faster "
-                                                       "than the brokers take them (buffer.memory = ",
+                                                       "than the brokers accept them (buffer.memory = ",
                                                        total_bytes_, ")"));
   }
   if (closed_) return absl::CancelledError("the producer is closed");

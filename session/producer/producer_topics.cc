@@ -15,7 +15,7 @@ namespace {
 absl::Status HopelessTopic(const std::string& name, KafkaError error) {
   const std::string text = absl::StrCat("topic ", name, ": ", KafkaErrorName(error));
   if (error == KafkaError::kTopicAuthorizationFailed)
-    return absl::PermissionDeniedError(text + "; allow this client to WRITE to it");
+    return absl::PermissionDeniedError(text + "; allow this client to WRITE to the topic");
   if (error == KafkaError::kInvalidTopicException) return absl::InvalidArgumentError(text);
   return absl::OkStatus();
 }

@@ -100,7 +100,7 @@ asio::awaitable<absl::Status> TransactionCoordinator::Call(Request request, type
     const auto wait = BackoffAfter(failures, config_.retry_backoff / 5, config_.retry_backoff_max, KernelRandom()());
     if (std::chrono::steady_clock::now() + wait >= deadline)
       co_return absl::DeadlineExceededError(
-          absl::StrCat(ApiKeyName(Request::kApiKey), ": not done in time: ", called.message()));
+          absl::StrCat(ApiKeyName(Request::kApiKey), " timed out: ", called.message()));
     co_await sleep_.For(wait);
     if (closed_) co_return absl::CancelledError("the producer is closed");
   }

@@ -69,14 +69,15 @@ absl::StatusOr<std::string> SaslClient::ProveScram(absl::string_view from_broker
   SLIP_ASSIGN_OR_RETURN(const std::string salt_base64, ScramAttribute(from_broker, 's'));
   SLIP_ASSIGN_OR_RETURN(const std::string count, ScramAttribute(from_broker, 'i'));
   if (!absl::StartsWith(nonce, nonce_) || nonce.size() == nonce_.size())
-    return absl::DataLossError("SCRAM: the broker's nonce does not begin with ours");
+    return absl::DataLossError("SCRAM: the broker's nonce does not begin with the client's nonce");
   std::string salt;
   if (!absl::Base64Unescape(salt_base64, &salt) || salt.empty())
     return absl::DataLossError("SCRAM: the broker's salt is not Base64");
   int32_t iterations = 0;
   if (!absl::SimpleAtoi(count, &iterations) || iterations < kScramIterationsMin || iterations > kScramIterationsMax)
-    return absl::DataLossError(absl::StrCat("SCRAM: the broker wants '", absl::CEscape(count), "' iterations, ",
-                                            kScramIterationsMin, " to ", kScramIterationsMax, " allowed"));
+    return absl::DataLossError(absl::StrCat("SCRAM: the broker requests '", absl::CEscape(count),
+                                            "' iterations, but only ", kScramIterationsMin, " to ", kScramIterationsMax,
+                                            " are allowed"));
   const SaslMechanism mechanism = config_.mechanism;
   ScramKeys keys = MakeScramKeys(mechanism, config_.password, salt, iterations);
   const std::string without_proof = absl::StrCat("c=", kHeaderBase64, ",r=", nonce);

@@ -42,7 +42,8 @@ absl::StatusOr<bool> SaslServer::Handle(const RequestHeader& header, ByteSpan bo
   }
   if (config_.mechanisms.empty() || header.api_key == ApiKey::kApiVersions) return false;
   if (!authenticated_ || mechanism_)
-    return absl::UnauthenticatedError(absl::StrCat(ApiKeyName(header.api_key), " before the client has authenticated"));
+    return absl::UnauthenticatedError(
+        absl::StrCat(ApiKeyName(header.api_key), " request received before the client has authenticated"));
   if (std::chrono::steady_clock::now() > valid_until_)
     return absl::UnauthenticatedError("the client has not authenticated again within connections.max.reauth.ms");
   return false;
@@ -61,7 +62,7 @@ absl::Status SaslServer::Begin(const RequestHeader& header, ByteSpan body, Encod
   } else if (!mechanism_) {
     response.error_code = KafkaError::kUnsupportedSaslMechanism;
     refusal_ = absl::UnauthenticatedError(
-        absl::StrCat("the client wants SASL mechanism ", Named(request.mechanism), ", which is not enabled"));
+        absl::StrCat("the client requested SASL mechanism ", Named(request.mechanism), ", which is not enabled"));
   }
   nonce_.clear();
   return EncodeResponseInto(response, header.version, header.correlation_id, frame);
@@ -92,7 +93,8 @@ absl::Status SaslServer::Authenticate(const RequestHeader& header, ByteSpan body
     response.error_code = KafkaError::kSaslAuthenticationFailed;
     response.error_message = "Authentication failed: the connection belongs to another user";
     refusal_ = absl::UnauthenticatedError(
-        absl::StrCat("user ", Named(user_), " wants the connection of ", Named(authenticated_user_)));
+        absl::StrCat("user ", Named(user_), " tried to re-authenticate on a connection that belongs to user ",
+                     Named(authenticated_user_)));
   }
   const ByteSpan bytes = AsBytes(step->response);
   response.auth_bytes.assign(bytes.begin(), bytes.end());

@@ -89,7 +89,7 @@ absl::StatusOr<std::string> UnescapeScramName(absl::string_view text) {
 absl::StatusOr<std::string> ScramAttribute(absl::string_view message, char name) {
   for (const absl::string_view part : absl::StrSplit(message, ','))
     if (part.size() >= 2 && part[0] == name && part[1] == '=') return std::string(part.substr(2));
-  return absl::DataLossError(absl::StrCat("SCRAM: the message has no '", std::string(1, name), "'"));
+  return absl::DataLossError(absl::StrCat("SCRAM: the message has no attribute '", std::string(1, name), "'"));
 }
 
 }  // namespace slipstream

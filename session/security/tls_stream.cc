@@ -265,7 +265,8 @@ asio::awaitable<absl::Status> TlsStream::Handshake() {
     if (!error) continue;
     if (std::string refused = ExplainTlsRefusal(error); !refused.empty()) co_return absl::UnauthenticatedError(refused);
     if (error == asio::error::eof || error == asio::error::connection_reset)
-      co_return absl::UnavailableError("it ended the TLS handshake: does this port speak TLS (security.protocol)?");
+      co_return absl::UnavailableError(
+          "the peer closed the connection during the TLS handshake: does this port speak TLS (security.protocol)?");
     if (!IsTlsError(error))
       co_return absl::UnavailableError(absl::StrCat("connection lost during the TLS handshake: ", error.message()));
     co_return absl::DataLossError(absl::StrCat("no TLS handshake: ", error.message()));

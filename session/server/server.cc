@@ -30,7 +30,7 @@ constexpr int kReportsMax = 20;  // in one period
 
 absl::Status ErrorOfAccept(const boost::system::error_code& error) {
   return absl::ResourceExhaustedError(
-      absl::StrCat("clients have to wait, no connection can be accepted: ", error.message(),
+      absl::StrCat("cannot accept new connections, so clients have to wait: ", error.message(),
                    error == asio::error::no_descriptors ? absl::StrCat("; ", DescribeOpenFilesLimit()) : ""));
 }
 

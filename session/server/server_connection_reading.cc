@@ -157,10 +157,11 @@ void ServerConnection::CloseIfTooSlow(std::chrono::steady_clock::time_point now)
   if (!arrival_.IsTooSlow(now) || !room_->KeepsOthersWaiting()) return;
   if (BytesInSocket() > 0) return;  // this thread is late, not the client
 
-  why_closed_ = absl::ResourceExhaustedError(absl::StrCat(
-      "closed, because other clients are waiting for the memory held by this client's unfinished request of ",
-      request_bytes_, " bytes; a client must then send ", RequestArrival::kStepBytes >> 10, " KiB in ",
-      RequestArrival::kStepMax.count(), " s"));
+  why_closed_ = absl::ResourceExhaustedError(
+      absl::StrCat("connection closed, because other clients are waiting for the memory held by this client's "
+                   "unfinished request of ",
+                   request_bytes_, " bytes; while others wait, a client must send at least ",
+                   RequestArrival::kStepBytes >> 10, " KiB every ", RequestArrival::kStepMax.count(), " s"));
   CloseSocket();
 }
 

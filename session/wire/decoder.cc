@@ -34,7 +34,7 @@ absl::Status Decoder::Finish(absl::string_view message_name, Rest rest) {
   if (!cursor_.failed() && (cursor_.remaining() == 0 || rest == Rest::kIgnored)) return absl::OkStatus();
   if (!cursor_.failed())
     return absl::DataLossError(absl::StrCat(message_name, " v", version_, " at byte ", cursor_.position(), ": ",
-                                            cursor_.remaining(), " bytes too many"));
+                                            cursor_.remaining(), " unexpected bytes after the end of the message"));
   return absl::DataLossError(absl::StrCat(
       message_name, " v", version_, " field ", field_path_.empty() ? "(tagged fields)" : field_path_, " at byte ",
       cursor_.position(), ": ", reason_ != nullptr ? reason_ : "ends too early or has a bad varint"));

@@ -282,13 +282,13 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
         "or keep records longer at the source");
   }
   if (newest != nullptr && stored - passed >= kTriesForCompleteRestorePoint)
-    return absl::UnavailableError(newest->groups_are_old ? "the newest restore point lacks the offsets of groups"
-                                                         : absl::StrCat("the newest restore point lacks records of ",
-                                                                        newest->partitions_lacking,
-                                                                        " partitions; the others are backed up"));
+    return absl::UnavailableError(
+        newest->groups_are_old ? "the newest restore point lacks the current consumer group offsets"
+                               : absl::StrCat("the newest restore point lacks records of ", newest->partitions_lacking,
+                                              " partitions; the other partitions are backed up"));
   if (restore_points.awaits_records() || restore_points.sealed() > stored) return std::nullopt;
   if (restore_points.has_nothing())
-    return WithTrouble(absl::NotFoundError("nothing to back up: the source lists no topic that matches any more"),
+    return WithTrouble(absl::NotFoundError("nothing to back up: the source no longer lists any matching topic"),
                        TroubleKind::kNoTopics);
   if (restore_points.failing_for() >= 2 * kPatienceWithPartition) return restore_points.last_failure();
   if (!restore_points.is_busy()) restore_points.TakeSoon();

@@ -208,7 +208,7 @@ absl::StatusOr<CatalogEntry> Catalog::Decode(const char* folder, int64_t number,
                                              const absl::StatusOr<std::string>& bytes, EntryDetail detail) const {
   const std::string place = absl::StrCat(store_->location(), "/", NumberedName(folder, number));
   if (absl::IsNotFound(bytes.status()))
-    return absl::DataLossError(absl::StrCat(place, " is missing; a rule of the bucket may have deleted it"));
+    return absl::DataLossError(absl::StrCat(place, " is missing; a bucket lifecycle rule may have deleted it"));
   if (!bytes.ok()) return bytes.status();
   absl::StatusOr<CatalogEntry> entry = DecodeEntry(*bytes, detail);
   if (!entry.ok()) return Annotate(entry.status(), absl::StrCat(place, " cannot be read"));

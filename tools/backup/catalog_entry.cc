@@ -278,7 +278,7 @@ absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes, EntryDetail de
     nlohmann::json json = ParseEntry(text.json, detail);
     if (json.at("format") != kBackupFormat)
       return absl::FailedPreconditionError(
-          absl::StrCat("it has format ", JsonText(json["format"]), ", which needs a newer slipstream"));
+          absl::StrCat("the catalog entry has format ", JsonText(json["format"]), ", which needs a newer slipstream"));
     entry = EntryOfJson(json, text.lists, detail);
   } catch (const std::exception& error) {
     return absl::DataLossError(error.what());

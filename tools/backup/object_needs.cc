@@ -24,9 +24,8 @@ absl::Status CheckThatCatalogHas(const Catalog& catalog, const RestorePoint& res
 }
 
 absl::Status StateIsLost(const Catalog& catalog, int64_t entry) {
-  return absl::DataLossError(absl::StrCat("the object in ", catalog.store().location(), "/", kStateFolder,
-                                          " that holds the catalog's snapshot at entry ", entry,
-                                          " is missing or damaged"));
+  return absl::DataLossError(absl::StrCat("a catalog snapshot in ", catalog.store().location(), "/", kStateFolder,
+                                          " (the snapshot up to catalog entry ", entry, ") is missing or damaged"));
 }
 
 }  // namespace

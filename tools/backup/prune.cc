@@ -38,8 +38,8 @@ absl::Status CheckThatItIsOneBackup(const Catalog& catalog) {
     return absl::DataLossError(
         absl::StrCat(store.location(), " has no ", kBackupFile, "; the next start of the backup writes it again"));
   if (!cluster_id.ok() || last.number == 0 || *cluster_id == last.cluster_id) return cluster_id.status();
-  return absl::DataLossError(absl::StrCat(store.location(), "/", kBackupFile, " is of cluster ", *cluster_id,
-                                          ", but the catalog is of cluster ", last.cluster_id));
+  return absl::DataLossError(absl::StrCat(store.location(), "/", kBackupFile, " belongs to cluster ", *cluster_id,
+                                          ", but the catalog belongs to cluster ", last.cluster_id));
 }
 
 absl::StatusOr<Horizon> ReadHorizon(ObjectStore& store, int64_t state) {
@@ -256,7 +256,8 @@ absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& 
   SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
   const std::chrono::milliseconds of_backup(catalog.head().header.writer.keep_ms);
   if (!options.keep && of_backup.count() < 0)
-    return absl::InvalidArgumentError("the backup was written without --keep, so say how long to keep: --keep 30d");
+    return absl::InvalidArgumentError(
+        "the backup was written without --keep, so prune needs a retention time, such as --keep 30d");
   absl::StatusOr<PruneResult> result = PruneCatalog(catalog, options.keep.value_or(of_backup), options);
   if (!result.ok()) return NothingIsDeleted(catalog, result.status());
   return result;

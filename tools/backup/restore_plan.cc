@@ -146,8 +146,8 @@ absl::StatusOr<RestorePoint> ReadRestorePoint(const Catalog& catalog, const Rest
   if (!head.restore_point || head.restore_point->summary.entry != summary.entry)
     return IsArchived(head.damage)
                ? head.damage
-               : absl::DataLossError(
-                     absl::StrCat(catalog.store().location(), " lacks the restore point of entry ", summary.entry));
+               : absl::DataLossError(absl::StrCat(catalog.store().location(),
+                                                  " is missing the restore point of catalog entry ", summary.entry));
   return *std::move(head.restore_point);
 }
 
@@ -268,10 +268,11 @@ absl::Status CheckObjects(const ObjectStore& store, const std::vector<StoredObje
   if (faults.empty()) return absl::OkStatus();
   const size_t more = faults.size() - std::min(faults.size(), kObjectsNamedMax);
   faults.resize(faults.size() - more);
-  return absl::DataLossError(absl::StrCat(store.location(), " is damaged: ", absl::StrJoin(faults, ", "),
-                                          more > 0 ? absl::StrCat(", and ", more, " more") : "",
-                                          ". A rule of the bucket may have deleted objects; with versioning, restore "
-                                          "them. Other topics and restore points may be intact"));
+  return absl::DataLossError(
+      absl::StrCat(store.location(), " is damaged: ", absl::StrJoin(faults, ", "),
+                   more > 0 ? absl::StrCat(", and ", more, " more") : "",
+                   ". A bucket lifecycle rule may have deleted objects; with versioning, restore "
+                   "them. Other topics and restore points may be intact"));
 }
 
 }  // namespace slipstream

@@ -177,7 +177,7 @@ TEST_F(SecuredConnectionTest, AWrongPasswordIsNamed) {
 TEST_F(SecuredConnectionTest, AMechanismThatIsNotOfferedIsNamedWithTheOthers) {
   UseSasl(SaslMechanism::kPlain);
   server_.sasl.mechanisms = {SaslMechanism::kScramSha256, SaslMechanism::kScramSha512};
-  ExpectRefused("does not offer sasl.mechanism PLAIN, but SCRAM-SHA-256, SCRAM-SHA-512");
+  ExpectRefused("does not offer sasl.mechanism PLAIN; it offers SCRAM-SHA-256, SCRAM-SHA-512");
   server_.sasl.mechanisms = {};
   ExpectRefused("does not use SASL: set security.protocol to PLAINTEXT");
 }
@@ -186,7 +186,7 @@ TEST_F(SecuredConnectionTest, AClientMustAuthenticateBeforeItFetches) {
   UseSasl(SaslMechanism::kPlain);
   client_.security.protocol = SecurityProtocol::kPlaintext;
   EXPECT_FALSE(Fetch().ok());
-  EXPECT_THAT(server_errors_, HasSubstr("Fetch before the client has authenticated"));
+  EXPECT_THAT(server_errors_, HasSubstr("Fetch request received before the client has authenticated"));
 }
 
 TEST_F(SecuredConnectionTest, ACertificateMustBeTrustedAndForThisHost) {

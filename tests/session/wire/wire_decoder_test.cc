@@ -48,7 +48,7 @@ TEST(WireDecoder, BytesAfterARequestAreIgnoredAfterAResponseAnError) {
       return;
     }
     ASSERT_EQ(status.code(), absl::StatusCode::kDataLoss);
-    ASSERT_THAT(std::string(status.message()), HasSubstr("1 bytes too many"));
+    ASSERT_THAT(std::string(status.message()), HasSubstr("1 unexpected bytes after the end of the message"));
   });
 }
 

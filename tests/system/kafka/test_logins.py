@@ -74,7 +74,7 @@ class LoginsTest(LoginTestCase):
         for listener, config, words in (
             ("OIDC", self.oauth(secret="canary-wrong"), ["invalid_client", "check the client's id and secret"]),
             ("OIDC", self.oauth(ca="foreign.pem"), ["is not trusted", "https.ca.location"]),
-            ("KERBEROS", self.oauth(), ["does not offer sasl.mechanism OAUTHBEARER, but GSSAPI"]),
+            ("KERBEROS", self.oauth(), ["does not offer sasl.mechanism OAUTHBEARER; it offers GSSAPI"]),
             ("KERBEROS", self.kerberos(options=stranger), ["cannot get a Kerberos ticket with the keytab", "stranger@"]),
             ("KERBEROS", self.kerberos("sasl.kerberos.service.name=other"), ["other/localhost", "check sasl.kerberos.service.name"]),
         ):

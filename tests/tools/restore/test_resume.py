@@ -77,7 +77,7 @@ class ResumeTest(RestoreTestCase):
         epoch = segment.read_bytes()[12:16]
         foreign = read_log(self.home / "other" / "orders-0")
         segment.write_bytes(segment.read_bytes() + (200).to_bytes(8, "big") + foreign[8:12] + epoch + foreign[16:])
-        self.assertIn("another batch before offset 201", self.into_log_dir(expected=EXIT_RUNTIME).stderr)
+        self.assertIn("differ in the batch before offset 201", self.into_log_dir(expected=EXIT_RUNTIME).stderr)
         self.into_log_dir()
         self.assert_identical()
 

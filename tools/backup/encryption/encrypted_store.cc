@@ -81,7 +81,7 @@ class EncryptedStore final : public ObjectStore {
     SLIP_ASSIGN_OR_RETURN(const std::string bytes, sealed_->Read(name));
     const absl::StatusOr<Secret> master = keys_.MasterKey();
     if (absl::IsNotFound(master.status()))
-      return NameDamaged(name, absl::DataLossError("it does not belong to a backup"));
+      return NameDamaged(name, absl::DataLossError("the object does not belong to a backup"));
     if (!master.ok()) return master.status();
     absl::StatusOr<std::string> content = UnsealText(*master, name, bytes);
     if (!content.ok()) return NameDamaged(name, content.status());

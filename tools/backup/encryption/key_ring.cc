@@ -89,7 +89,7 @@ absl::StatusOr<std::string> KeyRing::ReadClusterId() {
   SLIP_ASSIGN_OR_RETURN(const StoredKeys keys, ReadStoredKeys(store_));
   if (HasKeyWithCheck(keys, file->key_check))
     return absl::AbortedError(
-        absl::StrCat("another backup has begun in ", store_.location(), "; run only one of them"));
+        absl::StrCat("another backup has started writing to ", store_.location(), "; run only one of them"));
   return absl::DataLossError(
       absl::StrCat(store_.location(), "/", kBackupFile, " is damaged: its key_check does not match the catalog"));
 }
@@ -109,7 +109,7 @@ absl::Status KeyRing::Open(const absl::StatusOr<BackupFile>& file) {
   }
   if (!keys.whole.empty() || !keys.damaged.empty()) return OpenWithAny(keys, "", witnesses);
   return absl::DataLossError(absl::StrCat(store_.location(), file.ok() ? "" : " is not encrypted, or it",
-                                          " has lost its keys. A rule of the bucket may have deleted ", kKeysFolder,
+                                          " has lost its keys. A bucket lifecycle rule may have deleted ", kKeysFolder,
                                           "; with versioning, restore it"));
 }
 
@@ -138,8 +138,9 @@ absl::Status KeyRing::OpenWithAny(const StoredKeys& keys, const std::string& che
     return absl::OkStatus();
   }
   if (!removed_id.empty())
-    return absl::UnauthenticatedError(absl::StrCat("the key of --key-file was removed, as ", store_.location(), "/",
-                                                   NameOfKeyRemoval(removed_id), " says; use a current key"));
+    return absl::UnauthenticatedError(absl::StrCat("the key in --key-file was removed from the backup (see ",
+                                                   store_.location(), "/", NameOfKeyRemoval(removed_id),
+                                                   "); use a current key"));
   SLIP_RETURN_IF_ERROR(keys.archived);
   if (!keys.damaged.empty())
     return absl::DataLossError(absl::StrCat(store_.location(), "/", kKeysFolder, keys.damaged.front(),
@@ -289,14 +290,14 @@ absl::Status KeyRing::Remove(const std::string& id) {
     return absl::InvalidArgumentError(
         absl::StrCat(id, std::ranges::count(keys, false, &ListedKey::is_removed) == 1
                              ? " is the last key; add another one first"
-                             : " is the key of --key-file; use a key that you are keeping"));
+                             : " is the key in --key-file; to remove it, pass another key as --key-file"));
   SLIP_RETURN_IF_ERROR(NoteRemoval(id));
   // Of two users who remove each other's key, at least one finds the other's note.
   SLIP_ASSIGN_OR_RETURN(const bool is_own_removed, IsRemoved(own_id_));
   if (is_own_removed) {
     SLIP_RETURN_IF_ERROR(store_.Delete(NameOfKeyRemoval(id)));
-    return absl::AbortedError(absl::StrCat("somebody has begun to remove ", own_id_,
-                                           ", the key of --key-file; use a key that you are keeping"));
+    return absl::AbortedError(absl::StrCat("another process is removing key ", own_id_,
+                                           ", which is the key in --key-file; pass a key that you are keeping"));
   }
   // Without its copy, a damaged original would count as damage again. A saved keys/ has that original intact.
   SLIP_ASSIGN_OR_RETURN(const StoredKeys stored, ReadOwnKeys());

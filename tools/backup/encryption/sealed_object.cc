@@ -151,8 +151,8 @@ absl::Status UnsealRange(const Secret& key, absl::string_view name, absl::string
     if (!is_all_wanted) partly_wanted.resize(size);
     if (block.substr(0, kSealSaltBytes) != salt ||
         !UnsealBlock(cipher, number, block, is_all_wanted ? into.data() : partly_wanted.data()))
-      return absl::DataLossError(absl::StrCat("the ", block.size(), " bytes from ", number * kSealedBlockBytes,
-                                              " on differ from the bytes that were stored under this name"));
+      return absl::DataLossError(absl::StrCat("the ", block.size(), " bytes at position ", number * kSealedBlockBytes,
+                                              " differ from the bytes that were stored under this name"));
     into = into.subspan(is_all_wanted ? size : partly_wanted.copy(into.data(), into.size(), std::min(skipped, size)));
     skipped = 0;
   }

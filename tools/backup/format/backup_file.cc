@@ -23,10 +23,11 @@ absl::Status BackupNeedsKey(const ObjectStore& store) {
 absl::StatusOr<BackupFile> ParseBackupFile(const std::string& location, const absl::StatusOr<std::string>& text) {
   if (absl::IsNotFound(text.status()))
     return absl::NotFoundError(absl::StrCat(location, " holds no backup: it has no ", kBackupFile,
-                                            ". Name the same place as for `slipstream backup --to`"));
+                                            ". Use the location that you passed to `slipstream backup --to`"));
   if (!text.ok()) return text.status();
   const auto damaged = [&location](absl::string_view why) {
-    return absl::DataLossError(absl::StrCat(location, "/", kBackupFile, " is damaged, or is another program's: ", why));
+    return absl::DataLossError(
+        absl::StrCat(location, "/", kBackupFile, " is damaged, or belongs to another program: ", why));
   };
   try {
     const nlohmann::json json = nlohmann::json::parse(*text);

@@ -24,7 +24,8 @@ absl::StatusOr<LogEnds> EndsOfSegments(const std::vector<SegmentOnDisk>& segment
   for (const SegmentOnDisk& segment : segments) bytes += segment.bytes;
   const LogEnds ends{std::max(checkpointed, segments.front().base), segments.back().end};
   if (bytes >= expected.bytes || ends.start != expected.ends.start || ends.end != expected.ends.end) return ends;
-  return absl::DataLossError(absl::StrCat("its segments have ", bytes, " bytes instead of ", expected.bytes));
+  return absl::DataLossError(
+      absl::StrCat("the partition's segments have ", bytes, " bytes instead of ", expected.bytes));
 }
 
 void AddLogOnDisk(FileIo& io, const std::filesystem::path& log_dir, const absl::StatusOr<OffsetCheckpoint>& starts,
@@ -36,7 +37,7 @@ void AddLogOnDisk(FileIo& io, const std::filesystem::path& log_dir, const absl::
   if (!files.ok())
     ends = files.status();
   else if (files->topic_id != topic.copy_id)
-    ends = absl::DataLossError("its partition.metadata lacks the topic's id");
+    ends = absl::DataLossError("partition.metadata does not contain the expected topic id");
   else if (!starts.ok())
     ends = starts.status();
   else

@@ -52,7 +52,7 @@ absl::StatusOr<ByteSpan> PartitionAtRestorePoint::Walk(ByteSpan bytes, Offset ra
     leader_epoch_ = batch.partition_leader_epoch();
   }
   SLIP_RETURN_IF_ERROR(walker.status());
-  if (end != bytes.size()) return absl::DataLossError("a stored range ends within a batch");
+  if (end != bytes.size()) return absl::DataLossError("the backed-up data ends in the middle of a record batch");
   return bytes.subspan(first);
 }
 
@@ -80,7 +80,7 @@ absl::Status PartitionAtRestorePoint::TakeTransactional(const RecordBatchView& b
                                  .producer_id = batch.producer_id(),
                                  .producer_epoch = batch.producer_epoch()},
                                 ControlType::kAbort, marker->coordinator_epoch, batch.max_timestamp());
-  if (abort.size() != batch.bytes().size()) return absl::DataLossError("a transaction marker has an unknown form");
+  if (abort.size() != batch.bytes().size()) return absl::DataLossError("a transaction marker has an unknown format");
   own_markers_.push_back(batch.base_offset());
   ++aborted_;
   if (!writable.empty()) std::ranges::copy(abort, writable.begin());

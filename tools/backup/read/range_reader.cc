@@ -105,9 +105,9 @@ absl::Status RangeReader::Check(Read& read, const ObjectDownloads::Download& dow
   }
   if (absl::IsNotFound(result)) return absl::DataLossError(absl::StrCat(store.location(), "/", name, " is missing"));
   if (!result.ok() || Crc32c(read.bytes) == range.crc) return result;
-  return absl::DataLossError(absl::StrCat(store.location(), "/", name, " is damaged: the ", range.size, " bytes from ",
-                                          range.position, " on, of ", range.partition->ToString(),
-                                          ", do not match their stored CRC"));
+  return absl::DataLossError(absl::StrCat(store.location(), "/", name, " is damaged: the ", range.size,
+                                          " bytes at position ", range.position, " (partition ",
+                                          range.partition->ToString(), ") do not match their stored CRC"));
 }
 
 }  // namespace slipstream

@@ -130,8 +130,9 @@ absl::Status RestoredLogs::CheckKeptEnd(Log& restored, ByteSpan batches) {
     SLIP_ASSIGN_OR_RETURN(const bool has_batch, kept.Next());
     if (has_batch && kept.header().base_offset() == wanted.base_offset() && kept.header().crc() == wanted.crc()) break;
     SLIP_RETURN_IF_ERROR(unfinished_.SetHole(restored.log->partition(), true));
-    return absl::AbortedError(absl::StrCat("its log has another batch before offset ", restored.kept_end.value,
-                                           " than the backup. Save the partition's files if you need them: the next "
+    return absl::AbortedError(absl::StrCat("the restored log and the backup differ in the batch before offset ",
+                                           restored.kept_end.value,
+                                           ". Save the partition's files if you need them: the next "
                                            "run restores the partition from the start"));
   }
   return absl::OkStatus();

@@ -56,7 +56,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenObjectStore(const std::string& 
   // "s3:/bucket" is a typing error, and must not become a backup on the local disk.
   if (location.empty() || absl::StrContains(location, "://") || absl::StartsWithIgnoreCase(location, "s3:"))
     return absl::InvalidArgumentError(
-        "a backup is stored in s3://BUCKET/PREFIX or in a directory; for a store other than AWS, also set its "
+        "the backup location must be s3://BUCKET/PREFIX or a directory; for a store other than AWS, also set its "
         "endpoint");
   std::error_code error;
   const std::filesystem::path root = std::filesystem::absolute(location, error);

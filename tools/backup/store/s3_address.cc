@@ -28,7 +28,7 @@ absl::Status ParseS3Location(absl::string_view location, S3Address& address) {
   if (!IsAlphanumericOr(".-_", bucket) || bucket.front() == '.')
     return absl::InvalidArgumentError(
         "write s3://BUCKET/PREFIX, with only letters, digits, dots and hyphens in BUCKET; the endpoint and the keys "
-        "are settings of their own");
+        "are separate settings");
   address.bucket = bucket;
   for (const absl::string_view part : absl::StrSplit(path, '/', absl::SkipEmpty())) {
     if (part == "." || part == ".." || std::ranges::any_of(part, absl::ascii_iscntrl))

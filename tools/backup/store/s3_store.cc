@@ -90,7 +90,8 @@ class S3Store final : public ObjectStore {
       if (absl::Status stored = Compare(name, pieces, kind); !absl::IsNotFound(stored)) return stored;
     }
     return absl::UnavailableError(
-        absl::StrCat("cannot write ", client_.NameOf(name), ": the store says that it exists, but does not find it"));
+        absl::StrCat("cannot write ", client_.NameOf(name),
+                     ": the store reports that the object already exists, but cannot find it when reading"));
   }
 
   absl::StatusOr<std::string> Read(const std::string& name) override {

@@ -178,7 +178,7 @@ absl::Status PartitionCopier::OnOutOfRange(SourcePartition& partition, Offset lo
   }
   if (log_start <= tail.end) {
     if (tail.bytes == 0 && log_start == tail.end)
-      return absl::UnavailableError("the leader refuses to send records from its log start offset on");
+      return absl::UnavailableError("the leader rejects a fetch at its own log start offset as out of range");
     CopyAgain(partition, NoticeSeverity::kWarning, "the source's log ends before the backup's");
     return absl::OkStatus();
   }

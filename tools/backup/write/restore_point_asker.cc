@@ -96,7 +96,7 @@ asio::awaitable<void> RestorePointAsker::AskOffsets(std::vector<AskedPartition*>
     if (partition.cursor.is_fetched() || partition.step == CopyStep::kReadingLastRecord)
       queries.push_back({partition.name, asked->leader_epoch});
     else
-      Fail(*asked, partition.trouble.ok() ? absl::UnavailableError("it has no leader") : partition.trouble);
+      Fail(*asked, partition.trouble.ok() ? absl::UnavailableError("the partition has no leader") : partition.trouble);
   }
   const PartitionReader::Answers answers = co_await source_.offsets().ListOffsets(std::move(queries), which);
   for (AskedPartition* const asked : partitions) {

@@ -91,7 +91,8 @@ asio::awaitable<absl::Status> SourceTopics::AwaitRefresh(bool with_settings) {
   const auto give_up_at = std::chrono::steady_clock::now() + 2 * kNewTopicMin;
   InterruptibleSleep pause(tasks_);
   while (refreshed.ok() && !source_.is_settled()) {
-    if (std::chrono::steady_clock::now() > give_up_at) co_return absl::AbortedError("brokers disagree about a topic");
+    if (std::chrono::steady_clock::now() > give_up_at)
+      co_return absl::AbortedError("the source's brokers return conflicting metadata for a topic");
     co_await pause.For(kRetryBackoff);
     wants_settings_ |= with_settings;
     refreshed = co_await source_.AwaitRefresh();
@@ -268,7 +269,8 @@ void SourceTopics::Assign(SourcePartition& partition) {
     NoteTrouble(partition,
                 source_.FateOf(topic) == TopicFate::kForbidden
                     ? source_.Forbidden(topic)
-                    : absl::UnavailableError(leader ? "it has no leader" : "the source does not list it now"));
+                    : absl::UnavailableError(leader ? "the partition has no leader"
+                                                    : "the partition is missing from the source's metadata"));
     return;
   }
   if (partition.leader != leader->leader || partition.leader_epoch != leader->leader_epoch) {

@@ -18,7 +18,8 @@ absl::Status CheckFetchedBatch(const RecordBatchView& batch, Offset end, bool ma
   if (!(has_valid_crc || batch.CrcValid()) || batch.last_offset_delta() < 0 || batch.base_offset() < Offset{0})
     return absl::DataLossError(absl::StrCat("the leader sends a corrupt batch at offset ", end.value));
   if ((may_begin_earlier ? batch.last_offset() : batch.base_offset()) < end)
-    return absl::OutOfRangeError(absl::StrCat("the leader's batch at offset ", end.value, " begins earlier"));
+    return absl::OutOfRangeError(
+        absl::StrCat("the leader sent a batch that begins before the expected offset ", end.value));
   return absl::OkStatus();
 }
 
