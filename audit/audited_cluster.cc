@@ -341,7 +341,7 @@ asio::awaitable<void> AuditedCluster::AskSizes(AuditFacts& facts) {
                            topic.copy_settings->at("remote.storage.enable") == "true";
     for (const LateStart& start : FindLateStarts(topic)) {
       const TopicPartition partition{topic.copy_name, start.partition};
-      topic.copy_bytes[start.partition] = absl::UnimplementedError("it does not show the size of the log");
+      topic.copy_bytes[start.partition] = absl::UnimplementedError("the size of the partition's log is not available");
       wanted[partition] = &topic.copy_bytes[start.partition];
       if (const auto leader = metadata_.LeaderOf(partition); leader && !is_tiered)
         by_leader[leader->leader].push_back(partition);
@@ -367,7 +367,8 @@ asio::awaitable<JudgedSettings> DescribeJudgedSettings(Admin& cluster, std::vect
   auto described = co_await cluster.DescribeSettings(names, kJudgedSettings);
   JudgedSettings settings;
   for (const std::string& name : names)
-    settings[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
+    settings[name] =
+        described.ok() ? absl::UnimplementedError("the DescribeConfigs response lacks the topic") : described.status();
   if (!described.ok()) co_return settings;
   for (DescribeConfigsResult& topic : *described) {
     absl::StatusOr<DescribeConfigsResult>& result = settings[topic.resource_name];

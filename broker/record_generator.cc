@@ -56,13 +56,14 @@ absl::Status CheckGenerate(TopicCatalog& catalog, const GenerateSpec& spec) {
   const HostedTopic* const topic = catalog.Find(spec.topic);
   if (topic == nullptr) return catalog.CheckNewName(spec.topic);
   if (topic->partitions.size() == static_cast<size_t>(spec.partitions)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("topic ", spec.topic, " is there with ", topic->partitions.size(),
-                                                 " partitions, ", spec.partitions, " were asked for"));
+  return absl::InvalidArgumentError(absl::StrCat("topic ", spec.topic, " already exists with ",
+                                                 topic->partitions.size(), " partitions, but ", spec.partitions,
+                                                 " were requested"));
 }
 
 absl::Status CheckCut(TopicCatalog& catalog, const CutSpec& spec) {
   if (catalog.Find(spec.topic) != nullptr) return absl::OkStatus();
-  return absl::NotFoundError(absl::StrCat("cannot cut topic ", spec.topic, ": it is not in the log dir"));
+  return absl::NotFoundError(absl::StrCat("cannot truncate topic ", spec.topic, ": it is not in the log dir"));
 }
 
 asio::awaitable<absl::Status> GenerateRecords(TopicCatalog& catalog, IoQueue& queue, GenerateSpec spec,

@@ -76,9 +76,9 @@ absl::Status TopicCatalog::AssignIds() {
       SLIP_RETURN_IF_ERROR(partition->log.AssignTopicId(topic->id));
     const auto [other, added] = by_id_.try_emplace(topic->id, topic.get());
     if (!added)
-      return absl::FailedPreconditionError(absl::StrCat("topics ", other->second->name, " and ", name,
-                                                        " have the same topic id, ", topic->id.ToString(),
-                                                        "; is one a copy of the other?"));
+      return absl::FailedPreconditionError(
+          absl::StrCat("topics ", other->second->name, " and ", name, " have the same topic id, ", topic->id.ToString(),
+                       "; check whether one topic's directories were copied from the other topic"));
   }
   return absl::OkStatus();
 }
@@ -88,7 +88,8 @@ absl::Status TopicCatalog::ReadEpochFile() {
   if (!io_.Exists(path)) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const std::string content, ReadWholeFile(logs_.io(log_dir_), path));
   if (absl::SimpleAtoi(content, &largest_epoch_.value) && largest_epoch_ >= LeaderEpoch{0}) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(path.string(), ": no leader epoch: '", content, "'"));
+  return absl::DataLossError(
+      absl::StrCat(path.string(), ": the file does not contain a valid leader epoch: '", content, "'"));
 }
 
 absl::Status TopicCatalog::ElectAll() {

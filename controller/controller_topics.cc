@@ -235,7 +235,8 @@ void ControllerService::Handle(const AlterPartitionReassignmentsRequest& request
       const auto assigned = context().assignments.find(partition);
       if (!request.allow_replication_factor_change && asked.replicas && assigned != context().assignments.end() &&
           asked.replicas->size() != context().OriginOf(partition).size()) {
-        SetError(answer, KafkaError::kInvalidReplicationFactor, "the number of replicas would change");
+        SetError(answer, KafkaError::kInvalidReplicationFactor,
+                 "the request does not allow changing the replication factor");
         continue;
       }
       SetError(answer, controller_.Reassign(partition, asked.replicas));

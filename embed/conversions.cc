@@ -59,14 +59,16 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
   if (options.bootstrap_servers.empty() && !given("bootstrap.servers"))
     return absl::InvalidArgumentError("bootstrap_servers is empty");
   if (options.topics.empty() && options.partitions.empty() && !given("topics"))
-    return absl::InvalidArgumentError("topics and partitions are empty");
+    return absl::InvalidArgumentError("topics and partitions are empty; set at least one of the two options");
   const bool has_log_dirs = !options.log_dirs.empty() || given("log.dirs");
   if (!has_log_dirs && !options.batches.on_batches)
     return absl::InvalidArgumentError("log_dirs is empty, and there is no on_batches to take the records instead");
   if (has_log_dirs && options.batches.on_batches)
-    return absl::InvalidArgumentError("log_dirs and on_batches exclude each other; Read returns batches of log dirs");
+    return absl::InvalidArgumentError(
+        "log_dirs and on_batches exclude each other; with log_dirs, call Read to get the batches");
   if (has_log_dirs && !options.batches.positions.empty())
-    return absl::InvalidArgumentError("positions are for on_batches; a copy in log dirs resumes where it ends");
+    return absl::InvalidArgumentError(
+        "positions are for on_batches only; with log_dirs, fetching resumes at the log end offset");
   flags.names = {.bootstrap_server = "bootstrap_servers",
                  .topics = "topics",
                  .log_dirs = "log_dirs",

@@ -162,7 +162,8 @@ void Follower::Engine::StopNow() {
 
 absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_max,
                                     Records& records) {
-  if (batches_.on_batches) return absl::FailedPreconditionError("there are no log dirs to read: on_batches gets all");
+  if (batches_.on_batches)
+    return absl::FailedPreconditionError("there are no log dirs to read: on_batches gets all records");
   return ReadLog(partition, offset, bytes_max, settings_.follow.fetcher.flush_mode, records.batches,
                  records.next_offset);
 }
@@ -182,9 +183,11 @@ absl::Status Follower::Engine::WaitUntilCaughtUp(std::chrono::milliseconds timeo
         if (absl::Status why = WhyOutOfReach(); !why.ok()) co_return why;
       if (!deliveries && IsCaughtUp(*audits_before, late || ended_)) deliveries = deliveries_begun_;
       if (deliveries && (is_callback || deliveries_ended_ >= *deliveries)) co_return absl::OkStatus();
-      if (deliveries && late) co_return absl::DeadlineExceededError("not caught up yet: on_batches has more to take");
+      if (deliveries && late)
+        co_return absl::DeadlineExceededError(
+            "not caught up yet: on_batches has not finished processing the fetched records");
       if (ended_ && !deliveries)
-        co_return result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
+        co_return result_.ok() ? absl::CancelledError("the follower stopped before it was caught up") : result_;
       if (late) co_return absl::DeadlineExceededError(absl::StrCat("not caught up yet: ", DescribeWhatIsBehind()));
       co_return std::nullopt;
     };

@@ -78,7 +78,7 @@ asio::awaitable<absl::Status> SourceInquiry::Ask(Follower::Source& described) {
   for (auto& [name, topic] : description.topics) {
     const auto found = settings.find(name);
     const std::string what = absl::StrCat("the settings of topic ", name);
-    if (found == settings.end()) co_return absl::UnavailableError(absl::StrCat("the source does not send ", what));
+    if (found == settings.end()) co_return absl::UnavailableError(absl::StrCat("the source did not return ", what));
     if (!found->second.ok()) co_return Annotate(found->second.status(), what);
     topic.settings = *found->second;
   }

@@ -203,9 +203,9 @@ absl::StatusOr<PartitionLog*> LogManager::GetOrCreate(const TopicPartition& part
   if (directory == nullptr) {
     const std::vector<OfflineDirectory> offline = offline_directories();
     if (!offline.empty())
-      return absl::UnavailableError(absl::StrCat(partition.ToString(),
-                                                 " is in no log directory that is online, and may be in ",
-                                                 offline.front().path.native(), ": ", offline.front().cause.message()));
+      return absl::UnavailableError(absl::StrCat(
+          partition.ToString(), " is not in any online log directory, and may be in the offline log directory ",
+          offline.front().path.native(), ": ", offline.front().cause.message()));
     // Finishes a move that was interrupted between its two renames, as FinishMoves does: that log has all records.
     directory = DirectoryOfFuture(partition);
     if (directory != nullptr) SLIP_RETURN_IF_ERROR(directory->PromoteFuture(partition).status());

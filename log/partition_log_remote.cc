@@ -30,9 +30,10 @@ absl::Status CheckState(const RemoteLogState& state) {
   for (const EpochStart& entry : state.epochs) {
     if (entry.epoch <= before.epoch || entry.start_offset <= before.start_offset ||
         entry.start_offset >= state.next_offset)
-      return absl::DataLossError(absl::StrCat("leader epoch ", entry.epoch.value, " from offset ",
-                                              entry.start_offset.value, " on, after ", before.epoch.value, " from ",
-                                              before.start_offset.value, ", in a log up to ", state.next_offset.value));
+      return absl::DataLossError(absl::StrCat("invalid leader epoch history: epoch ", entry.epoch.value,
+                                              " starts at offset ", entry.start_offset.value, ", the previous epoch ",
+                                              before.epoch.value, " at offset ", before.start_offset.value,
+                                              ", and the log ends at offset ", state.next_offset.value));
     before = entry;
   }
   return absl::OkStatus();

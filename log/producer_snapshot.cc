@@ -67,7 +67,7 @@ absl::StatusOr<std::vector<ProducerSnapshotEntry>> DecodeProducerSnapshot(ByteSp
     return absl::DataLossError(absl::StrCat("version ", version, " is not known"));
   const uint32_t crc = cursor.UInt32();
   if (const uint32_t actual = Crc32c(content.subspan(kProducersCrcFrom)); crc != actual)
-    return absl::DataLossError(absl::StrCat("its CRC is ", actual, ", not ", crc));
+    return absl::DataLossError(absl::StrCat("the snapshot's CRC is ", actual, ", not ", crc));
   const int32_t count = cursor.Int32();
   if (count < 0 || cursor.remaining() != static_cast<uint64_t>(count) * kEntryBytes)
     return absl::DataLossError(absl::StrCat(count, " entries in ", cursor.remaining(), " bytes"));

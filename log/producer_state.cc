@@ -119,7 +119,8 @@ absl::Status ProducerRunCheck::Check(const RecordBatchView& batch) {
   } else if (batch.is_transactional()) {
     in_transaction_[batch.producer_id()] = true;
   } else if (InTransaction(batch.producer_id())) {
-    return absl::DataLossError(absl::StrCat("producer ", batch.producer_id(), " writes outside its open transaction"));
+    return absl::DataLossError(absl::StrCat("producer ", batch.producer_id(),
+                                            " wrote a non-transactional batch while its transaction was open"));
   }
   return absl::OkStatus();
 }

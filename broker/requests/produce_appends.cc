@@ -103,7 +103,7 @@ void ProduceHandler::Appends::Add(BatchWrite write) {
   if (AppendOrStage(added)) return;
 
   if (WouldTimeOut(log_dir)) {
-    SetError(*added.answer, KafkaError::kRequestTimedOut, "the disk of its log dir does not respond");
+    SetError(*added.answer, KafkaError::kRequestTimedOut, "the disk of the partition's log dir does not respond");
     return EndAppend(added);
   }
 

@@ -47,7 +47,7 @@ absl::Status MemberCore::Apply(Reply reply) {
   if (head.controller_epoch < ControllerEpochOf(ticket_))
     return absl::AbortedError(absl::StrCat("the controller has epoch ", head.controller_epoch,
                                            ", and this broker knows epoch ", ControllerEpochOf(ticket_),
-                                           "; it keeps its roles, and needs the newer controller"));
+                                           "; the broker keeps its roles, and needs the newer controller"));
 
   if (head.verdict == Verdict::kStates) return ApplyStates(std::move(reply));
   return head.sequence > confirmed_sequence_ ? ApplyVerdict(head) : absl::OkStatus();

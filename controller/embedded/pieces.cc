@@ -84,7 +84,8 @@ absl::Status ReadChange(absl::string_view bytes, bool is_snapshot, StoredCluster
     return absl::DataLossError("a field has an invalid value");
   const bool follows = change.cluster_id == stored.cluster_id && change.follows == stored.last_run &&
                        change.version == stored.image.version + 1;
-  if (!is_snapshot && !follows) return absl::DataLossError("it follows another state than the one before it");
+  if (!is_snapshot && !follows)
+    return absl::DataLossError("the change does not continue from the previous stored state");
 
   SLIP_RETURN_IF_ERROR(stored.image.Check(change.delta));
   ApplyChange(std::move(change), stored);

@@ -61,12 +61,13 @@ bool ParsePositionWord(absl::string_view word, ImportPosition& position) {
 absl::Status ParsePosition(absl::string_view text, ImportPositions& positions) {
   const std::vector<absl::string_view> words = absl::StrSplit(text, absl::ByAnyChar(" \r\n"), absl::SkipEmpty());
   const absl::StatusOr<TopicPartition> partition = ParsePartitionDirectoryName(words.empty() ? "" : words.front());
-  if (!partition.ok()) return absl::InvalidArgumentError("it must begin with a partition, as in 'orders-3 offset=100'");
+  if (!partition.ok())
+    return absl::InvalidArgumentError("a position must begin with a partition, as in 'orders-3 offset=100'");
   ImportPosition position{.offset = Offset{}, .keys = ParseKeyMark(absl::StripAsciiWhitespace(text))};
   for (size_t i = 1; i < words.size(); ++i)
     if (!ParsePositionWord(words[i], position))
       return absl::InvalidArgumentError(absl::StrCat("'", absl::CEscape(words[i]), "' is damaged"));
-  if (position.offset < Offset{0}) return absl::InvalidArgumentError("it needs an offset, such as offset=100");
+  if (position.offset < Offset{0}) return absl::InvalidArgumentError("a position needs an offset, such as offset=100");
   if (!positions.emplace(*partition, std::move(position)).second)
     return absl::InvalidArgumentError(
         "there are two positions for this partition; pass only the position that was stored last");

@@ -156,7 +156,7 @@ void TopicImport::RemoveDeleted(const std::string& topic) {
     const ImportedPartition& partition = entry->second;
     if (partition.position.offset < partition.goal && config_.follow.fetcher.gap_policy == GapPolicy::kStop)
       deleted_too_early_.Update(absl::OutOfRangeError(
-          absl::StrCat(entry->first.ToString(), ": gap: deleted at the source before all of it was delivered")));
+          absl::StrCat(entry->first.ToString(), ": gap: deleted at the source before all records were delivered")));
     entry = partition.step == Step::kStopped ? std::next(entry) : Remove(entry);
   }
   if (partitions_.size() < before)
@@ -190,8 +190,8 @@ void TopicImport::Assign(ImportedPartition& partition) {
   const std::string& topic = partition.name().topic;
   if (source_.FateOf(topic) == TopicFate::kForbidden) return partition.NoteTrouble(source_.Forbidden(topic));
   if (!source_.metadata().LeaderOf(partition.name()))
-    return partition.NoteTrouble(absl::UnavailableError("the source does not list it now"));
-  partition.NoteTrouble(WithTrouble(absl::UnavailableError("it has no leader"), TroubleKind::kNoLeader));
+    return partition.NoteTrouble(absl::UnavailableError("the partition is missing from the source's metadata"));
+  partition.NoteTrouble(WithTrouble(absl::UnavailableError("the partition has no leader"), TroubleKind::kNoLeader));
 }
 
 asio::awaitable<void> TopicImport::ReportTroubles() {

@@ -36,7 +36,7 @@ absl::Status AdoptLogDirs(FileIo& io, const Replicas::Options& options, const st
     if (!is_adopted && found->cluster_id != source)
       return absl::FailedPreconditionError(absl::StrCat("log dir ", path.native(), " belongs to node ", found->node_id,
                                                         " of cluster ", found->cluster_id,
-                                                        ", and is no copy of cluster ", source));
+                                                        ", and is not a copy of cluster ", source));
     const Uuid directory_id = found->directory_id.IsZero() ? Uuid::Random() : found->directory_id;
     copies.push_back({path, std::move(lock), {options.cluster_id, options.broker_id, directory_id}});
   }

@@ -34,7 +34,7 @@ absl::StatusOr<std::vector<std::byte>> WriteOwnBatch(const BatchOptions& options
       headers.push_back({key, BytesOrNull(value)});
       bytes += key.size() + (value ? value->size() : 0);
     }
-    if (bytes > kOwnBatchBytesMax) return absl::InvalidArgumentError("the records have more than 1 GiB");
+    if (bytes > kOwnBatchBytesMax) return absl::InvalidArgumentError("the records of the batch are larger than 1 GiB");
     writer.Append({.timestamp = Timestamp{record.timestamp < 0 ? now.count() : record.timestamp},
                    .key = BytesOrNull(record.key),
                    .value = BytesOrNull(record.value),

@@ -251,7 +251,7 @@ asio::awaitable<absl::StatusOr<Offset>> PartitionReader::EndOf(TopicPartition pa
     for (const PartitionData& data : topic.partitions)
       if (data.error_code == KafkaError::kOffsetOutOfRange) co_return end;
   if (!read.ok()) co_return read.status();
-  co_return NamePartition(absl::UnavailableError("the new leader's high watermark lags"), partition);
+  co_return NamePartition(absl::UnavailableError("the new leader's high watermark lags behind its log"), partition);
 }
 
 asio::awaitable<absl::StatusOr<Offset>> PartitionReader::ReplicatedEndOf(TopicPartition partition) {

@@ -53,10 +53,10 @@ bool Truncator::StartOrNeedLookUp(FollowedPartition& partition) {
   if (current >= LeaderEpoch{0} && log.latest_epoch() > current) {
     // The log has a newer leader epoch than this leader. Do not truncate to match an outdated leader (INV-14).
     reports_.LeaderInDoubt("its leader epoch is older than the log's");
-    partitions_.MarkFailed(
-        partition, absl::FailedPreconditionError(absl::StrCat(
-                       "leader epoch ", current.value, " is older than the log's last, ", log.latest_epoch()->value,
-                       ": the leader is out of date, or others have written to this log")));
+    partitions_.MarkFailed(partition, absl::FailedPreconditionError(absl::StrCat(
+                                          "leader epoch ", current.value, " is older than the log's last epoch, ",
+                                          log.latest_epoch()->value,
+                                          ": the leader is out of date, or another process has written to this log")));
     return false;
   }
   if (log.latest_epoch() && !truncation_on_fetch_) return true;

@@ -265,7 +265,7 @@ asio::awaitable<void> LogDirMoves::Finish(TopicPartition partition) {
     co_await fetchers_.Remove(std::move(names));
     finished = HasAll(*current, *logs_.FindFuture(partition))
                    ? logs_.PromoteFuture(partition).status()
-                   : absl::AbortedError("the current log was truncated meanwhile");
+                   : absl::AbortedError("the current log was truncated during the move");
     const bool goes_on = !finished.ok() && logs_.Find(partition) != nullptr;
     if (goes_on) co_await Fetch(partition);
   }
@@ -283,8 +283,9 @@ asio::awaitable<absl::Status> LogDirMoves::AwaitRest(TopicPartition partition, O
   while (Offset{progress->log_end_offset.load()} < end) {
     if (stopping_) co_return absl::CancelledError("stopping");
     if (clock_.Now() >= give_up_at || progress->health.load() != PartitionHealth::kFetching)
-      co_return absl::DeadlineExceededError(
-          absl::StrCat("the future log ends at ", progress->log_end_offset.load(), ", the current one at ", end.value));
+      co_return absl::DeadlineExceededError(absl::StrCat("the future log has not caught up: it ends at offset ",
+                                                         progress->log_end_offset.load(), ", the current log at ",
+                                                         end.value));
     co_await pause_.For(kFinishLook);
   }
   co_return absl::OkStatus();

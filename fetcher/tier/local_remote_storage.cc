@@ -94,8 +94,8 @@ absl::StatusOr<RemoteSegment> LocalRemoteStorage::FindSegment(const TopicIdParti
     if (segment.last_offset >= offset) return segment;
   }
   return absl::NotFoundError(absl::StrCat(DirectoryOf(partition).native(), ": none of ", segments.size(),
-                                          " segments up to offset ", offset.value, " holds it in leader epoch ",
-                                          epoch.value));
+                                          " segments up to offset ", offset.value,
+                                          " contains that offset in leader epoch ", epoch.value));
 }
 
 absl::StatusOr<LeaderEpochCache> LocalRemoteStorage::LoadEpochs(const RemoteSegment& segment) {

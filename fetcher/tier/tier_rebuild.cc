@@ -26,11 +26,11 @@ absl::StatusOr<RemoteLogState> ReadRemoteState(RemoteStorage& storage, const Top
   SLIP_ASSIGN_OR_RETURN(const RemoteSegment segment, storage.FindSegment(partition, target.epoch, target.offset));
   const Offset next = segment.last_offset + 1;
   if (segment.base_offset > target.offset || next <= target.offset)
-    return absl::UnavailableError(absl::StrCat("the segment of offsets ", segment.base_offset.value, " to ",
-                                               segment.last_offset.value, " was found for offset ",
-                                               target.offset.value));
+    return absl::UnavailableError(absl::StrCat("remote storage returned the segment of offsets ",
+                                               segment.base_offset.value, " to ", segment.last_offset.value,
+                                               ", which does not contain offset ", target.offset.value));
   if (next > leader.log_end_offset)
-    return absl::UnavailableError(absl::StrCat("the segment ends at offset ", segment.last_offset.value,
+    return absl::UnavailableError(absl::StrCat("the remote segment ends at offset ", segment.last_offset.value,
                                                ", but the leader's log end offset is ", leader.log_end_offset.value));
   SLIP_ASSIGN_OR_RETURN(std::vector<EpochStart> epochs, storage.LeaderEpochs(segment));
   // One that began where no record of the segment is tells of what this log does not hold.

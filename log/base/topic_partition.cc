@@ -23,7 +23,7 @@ absl::Status ValidateTopicName(absl::string_view topic) {
   if (topic.empty()) return absl::InvalidArgumentError("topic name is empty");
   if (topic.size() > kTopicNameMax)
     return absl::InvalidArgumentError(
-        absl::StrCat("topic name has ", topic.size(), " characters, at most ", kTopicNameMax));
+        absl::StrCat("topic name has ", topic.size(), " characters, but the limit is ", kTopicNameMax));
   if (topic == "." || topic == "..") return absl::InvalidArgumentError("topic name cannot be '.' or '..'");
   if (!std::all_of(topic.begin(), topic.end(), IsTopicCharacter))
     return absl::InvalidArgumentError(

@@ -111,8 +111,8 @@ absl::Status Compaction::ReadDirtyKeys() {
     map_end_ = source.end_offset;
   }
   if (map_end_ > plan_.first_dirty_offset) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(plan_.directory.native(), ": the keys of the batch at offset ",
-                                                    map_end_.value, " alone are more than the ", map_->size_max(),
+  return absl::FailedPreconditionError(absl::StrCat(plan_.directory.native(), ": the batch at offset ", map_end_.value,
+                                                    " alone has more keys than the ", map_->size_max(),
                                                     " that log.cleaner.dedupe.buffer.size has room for"));
 }
 

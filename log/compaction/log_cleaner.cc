@@ -43,7 +43,7 @@ void LogCleaner::CleanNext() {
                        std::ref(*compaction_));
   } catch (const std::system_error& refused) {
     std::promise<absl::StatusOr<bool>> failed;
-    failed.set_value(absl::ResourceExhaustedError(absl::StrCat("no thread to compact on: ", refused.what())));
+    failed.set_value(absl::ResourceExhaustedError(absl::StrCat("cannot start a compaction thread: ", refused.what())));
     step_ = failed.get_future();
   }
 }

@@ -46,7 +46,8 @@ absl::Status ParseLines(LineReader& lines, size_t fields_per_entry,
                         absl::FunctionRef<absl::Status(CheckpointFields)> entry) {
   SLIP_ASSIGN_OR_RETURN(const int64_t version, NextNumber(lines, "version", std::numeric_limits<int32_t>::max()));
   if (version != kCheckpointVersion)
-    return absl::DataLossError(absl::StrCat("version ", version, ", only ", kCheckpointVersion, " is known"));
+    return absl::DataLossError(
+        absl::StrCat("version ", version, " is not supported; expected version ", kCheckpointVersion));
   SLIP_ASSIGN_OR_RETURN(const int64_t count, NextNumber(lines, "count", std::numeric_limits<int32_t>::max()));
   for (int64_t i = 0; i < count; ++i) {
     SLIP_ASSIGN_OR_RETURN(const absl::string_view line, lines.Next());
@@ -55,7 +56,9 @@ absl::Status ParseLines(LineReader& lines, size_t fields_per_entry,
       return absl::DataLossError(absl::StrCat("'", line, "' has ", fields.size(), " fields, not ", fields_per_entry));
     SLIP_RETURN_IF_ERROR(entry(fields));
   }
-  if (!lines.AtEnd()) return absl::DataLossError(absl::StrCat("more lines follow than the ", count, " announced"));
+  if (!lines.AtEnd())
+    return absl::DataLossError(
+        absl::StrCat("the file has more lines than the ", count, " entries that its header declares"));
   return absl::OkStatus();
 }
 

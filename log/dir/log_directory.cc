@@ -38,7 +38,7 @@ absl::Status CheckName(const TopicPartition& partition, absl::string_view direct
         absl::StrCat("partition ", partition.partition, " of topic ", partition.topic, " is negative"));
   if (directory.size() > kDirectoryNameMax)
     return absl::InvalidArgumentError(absl::StrCat("directory name ", directory, " has ", directory.size(),
-                                                   " characters, at most ", kDirectoryNameMax));
+                                                   " characters, but the limit is ", kDirectoryNameMax));
   return absl::OkStatus();
 }
 

@@ -53,7 +53,7 @@ absl::StatusOr<int32_t> RequiredNumber(const Properties& properties, absl::strin
   SLIP_ASSIGN_OR_RETURN(const std::string text, RequiredValue(properties, key));
   int32_t value = -1;
   if (!absl::SimpleAtoi(text, &value) || value < 0)
-    return absl::DataLossError(absl::StrCat(key, " '", text, "' is not a number from 0 on"));
+    return absl::DataLossError(absl::StrCat(key, " '", text, "' is not a non-negative number"));
   return value;
 }
 

@@ -23,11 +23,11 @@ absl::StatusOr<absl::string_view> Value(absl::string_view line, absl::string_vie
 // Reads the first two lines only, as Kafka does: later versions may add lines (LOG-47).
 absl::StatusOr<Uuid> ParseTopicId(absl::string_view content) {
   const std::vector<absl::string_view> lines = absl::StrSplit(content, '\n');
-  if (lines.size() < 2) return absl::DataLossError("it has fewer than two lines");
+  if (lines.size() < 2) return absl::DataLossError("the file has fewer than two lines");
   SLIP_ASSIGN_OR_RETURN(const absl::string_view version_text, Value(lines[0], "version"));
   int32_t version = -1;
   if (!absl::SimpleAtoi(version_text, &version) || version < 0)
-    return absl::DataLossError(absl::StrCat("version '", version_text, "' is not a number from 0 on"));
+    return absl::DataLossError(absl::StrCat("version '", version_text, "' is not a non-negative number"));
   SLIP_ASSIGN_OR_RETURN(const absl::string_view id_text, Value(lines[1], "topic_id"));
   const absl::StatusOr<Uuid> id = Uuid::Parse(id_text);
   if (!id.ok()) return absl::DataLossError(id.status().message());

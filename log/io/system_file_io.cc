@@ -287,7 +287,7 @@ absl::StatusOr<std::string> ReadWholeFile(FileIo& io, const std::filesystem::pat
   SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   if (size > bytes_max)
     return absl::ResourceExhaustedError(
-        absl::StrCat("read ", path.string(), ": ", size, " bytes, at most ", bytes_max));
+        absl::StrCat("read ", path.string(), ": ", size, " bytes, but the limit is ", bytes_max));
   std::string content(size, '\0');
   SLIP_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(std::as_writable_bytes(std::span(content)), FilePosition{0}));
   content.resize(got);

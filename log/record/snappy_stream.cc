@@ -28,9 +28,10 @@ bool StartsWithHeader(ByteSpan bytes) {
 absl::Status DecompressBlock(ByteSpan block, size_t output_bytes_max, std::vector<std::byte>& output) {
   size_t plain_bytes = 0;
   if (!snappy::GetUncompressedLength(Chars(block), block.size(), &plain_bytes))
-    return absl::DataLossError("snappy block without a length");
+    return absl::DataLossError("snappy block has no valid length");
   if (plain_bytes > block.size() * kRatioMax)
-    return absl::DataLossError(absl::StrCat("snappy block of ", block.size(), " bytes claims ", plain_bytes));
+    return absl::DataLossError(absl::StrCat("snappy block of ", block.size(),
+                                            " bytes claims an impossible uncompressed size of ", plain_bytes));
   const size_t done = output.size();
   if (plain_bytes > output_bytes_max - done)
     return absl::ResourceExhaustedError(absl::StrCat("snappy stream holds more than ", output_bytes_max, " bytes"));
@@ -54,7 +55,8 @@ absl::Status DecompressSnappy(ByteSpan input, size_t output_bytes_max, std::vect
     const int32_t length = cursor.Int32();
     const ByteSpan block = cursor.Bytes(length);
     if (cursor.failed())
-      return absl::DataLossError(absl::StrCat("snappy block of ", length, " bytes with ", input.size(), " left"));
+      return absl::DataLossError(absl::StrCat("snappy block of ", length, " bytes does not fit in the ", input.size(),
+                                              " bytes that are left"));
     SLIP_RETURN_IF_ERROR(DecompressBlock(block, output_bytes_max, output));
     input = input.subspan(cursor.position());
   }

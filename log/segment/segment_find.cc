@@ -217,7 +217,9 @@ absl::Status Segment::LookForRecordFrom(Timestamp time) {
   BatchHeaderReader reader(*file, first && file_agrees ? first->position : FilePosition{0}, end);
   while (newest_seen_ < time) {
     SLIP_ASSIGN_OR_RETURN(const bool more, reader.Next());
-    if (!more) return reader.next_position() == end ? absl::OkStatus() : absl::DataLossError("the last batch is torn");
+    if (!more)
+      return reader.next_position() == end ? absl::OkStatus()
+                                           : absl::DataLossError("the last batch of the segment is incomplete");
     newest_seen_ = std::max(newest_seen_, reader.header().max_timestamp());
     if (reader.next_position() != end && !ContradictsItself(reader.header())) continue;
     SLIP_ASSIGN_OR_RETURN(const Timestamp of_records, NewestRecordIn(*file, reader));

@@ -77,7 +77,7 @@ absl::Status Segment::CheckAbortedBelow(Offset end) {
     SLIP_ASSIGN_OR_RETURN(const std::optional<TransactionMarker> marker, ReadTransactionMarker(batch));
     if (marker && marker->type == ControlType::kAbort) return absl::OkStatus();
   }
-  return absl::DataLossError("the transaction index names no abort marker");
+  return absl::DataLossError("an entry of the transaction index does not point to an abort marker");
 }
 
 // A flush has synced the index entries below `end`. But a rebuild overwrites them in place, and may have been
@@ -85,7 +85,8 @@ absl::Status Segment::CheckAbortedBelow(Offset end) {
 absl::StatusOr<Segment::FlushedPart> Segment::CheckFlushedPart(Offset end) {
   SLIP_ASSIGN_OR_RETURN(const OffsetIndex::Prefix offsets, indexes().offsets.RisingPrefix(end));
   SLIP_ASSIGN_OR_RETURN(const std::optional<BatchPlace> last, FindFrom(offsets.last, Offset{end.value - 1}));
-  if (!last || last->last_offset + 1 != end) return absl::DataLossError("no batch ends at the snapshot");
+  if (!last || last->last_offset + 1 != end)
+    return absl::DataLossError("no batch ends at the offset of the producer snapshot");
   SLIP_RETURN_IF_ERROR(CheckAbortedBelow(end));
   FlushedPart part{.indexed = {}, .end = last->position + last->bytes};
   if (offsets.count == 0) return part;

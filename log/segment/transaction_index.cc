@@ -85,9 +85,9 @@ absl::Status TransactionIndex::Flush() {
 absl::Status TransactionIndex::Write(std::span<const AbortedTransactionEntry> entries) {
   SLIP_ASSIGN_OR_RETURN(const Tail tail, LoadTail());
   if (entries.front().last_offset <= tail.last_offset)
-    return absl::InvalidArgumentError(absl::StrCat(name_.path().native(), ": the marker at offset ",
-                                                   entries.front().last_offset.value,
-                                                   " does not come after the last one's, ", tail.last_offset.value));
+    return absl::InvalidArgumentError(
+        absl::StrCat(name_.path().native(), ": the marker at offset ", entries.front().last_offset.value,
+                     " does not come after the previous marker at offset ", tail.last_offset.value));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_->Open(name_.path(), OpenMode::kCreate));
 
   std::vector<std::byte> encoded;
@@ -150,9 +150,10 @@ absl::Status TransactionIndex::Check() {
   Offset last{-1};
   for (const AbortedTransactionEntry& entry : entries) {
     if (entry.last_offset < name_.base_offset || entry.last_offset <= last)
-      return absl::DataLossError(absl::StrCat(name_.path().native(), ": a marker at offset ", entry.last_offset.value,
-                                              " in a segment that begins at ", name_.base_offset.value,
-                                              ", after one at ", last.value));
+      return absl::DataLossError(absl::StrCat(name_.path().native(), ": the marker at offset ", entry.last_offset.value,
+                                              " is out of order: the segment begins at offset ",
+                                              name_.base_offset.value, ", and the previous marker is at offset ",
+                                              last.value));
     last = entry.last_offset;
   }
   return absl::OkStatus();

@@ -32,7 +32,8 @@ absl::StatusOr<std::filesystem::path> CurrentGeneration(FileIo& io, const std::f
   SLIP_ASSIGN_OR_RETURN(const std::string content, ReadWholeFile(io, path));
   absl::string_view name = content;
   if (!absl::ConsumeSuffix(&name, "\n") || NumberOf(name) == 0)
-    return absl::DataLossError(absl::StrCat(path.native(), ": '", content, "' names no generation"));
+    return absl::DataLossError(
+        absl::StrCat(path.native(), ": '", content, "' is not the name of a state generation directory"));
   return directory / std::string(name);
 }
 

@@ -110,7 +110,7 @@ absl::StatusOr<std::unique_ptr<HeapBackend>> HeapBackend::Open(FileIo& io, const
 }
 
 absl::Status HeapBackend::RefuseFile(absl::string_view /*content*/, HeapBackend& /*into*/) {
-  return absl::DataLossError("is no state file that this release can read");
+  return absl::DataLossError("is not a state file that this release can read");
 }
 
 absl::StatusOr<StateId> HeapBackend::OpenState(const StateSpec& spec) {

@@ -51,7 +51,7 @@ std::optional<size_t> FindEntry(absl::string_view content, size_t from) {
 }
 
 absl::Status VisitRecords(ByteSpan records, HeapLog::Visitor visit) {
-  const auto unknown = [] { return absl::DataLossError("its records are not of this release"); };
+  const auto unknown = [] { return absl::DataLossError("the records have a format that this release cannot read"); };
   ByteCursor cursor(records);
   StateSpec state;
   while (cursor.remaining() > 0) {

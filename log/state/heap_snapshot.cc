@@ -41,7 +41,7 @@ absl::StatusOr<HeapState> ReadState(ByteCursor& cursor) {
   state.spec.kind = static_cast<StateKind>(cursor.Int8());
   const int32_t count = cursor.Int32();
   if (cursor.failed() || count < 0 || !IsOwnKind(state.spec.kind) || !ValidateStateName(state.spec.name).ok())
-    return absl::DataLossError(absl::StrCat("no state begins at byte ", cursor.position()));
+    return absl::DataLossError(absl::StrCat("invalid state header before byte ", cursor.position()));
   for (int32_t i = 0; i < count; ++i) {
     std::string key = ReadText(cursor);
     StateValue value;
@@ -72,8 +72,8 @@ void HeapSnapshotEncoder::Add(const StateSpec& spec, const HeapEntries& entries)
 
 absl::StatusOr<std::string> HeapSnapshotEncoder::Finish() && {
   if (kHeaderBytes + body_.size() > kFileBytesMax)
-    return absl::ResourceExhaustedError(
-        absl::StrCat("a heap snapshot of ", kHeaderBytes + body_.size(), " bytes, at most ", kFileBytesMax));
+    return absl::ResourceExhaustedError(absl::StrCat("the heap snapshot would have ", kHeaderBytes + body_.size(),
+                                                     " bytes, but the limit is ", kFileBytesMax));
   std::string states;
   AppendNumber<int32_t>(states, states_);
   const uint32_t crc = Crc32c(AsBytes(body_), Crc32c(AsBytes(states)));
@@ -102,7 +102,7 @@ absl::StatusOr<std::vector<HeapState>> DecodeHeapSnapshot(ByteSpan content) {
     SLIP_ASSIGN_OR_RETURN(HeapState state, ReadState(cursor));
     for (const HeapState& other : states)
       if (other.spec.name == state.spec.name)
-        return absl::DataLossError(absl::StrCat("state '", state.spec.name, "' is there twice"));
+        return absl::DataLossError(absl::StrCat("state '", state.spec.name, "' appears twice"));
     states.push_back(std::move(state));
   }
   if (cursor.remaining() > 0)

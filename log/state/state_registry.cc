@@ -73,14 +73,15 @@ absl::Status ValidateStateName(const std::string& name) {
 absl::StatusOr<OffsetCheckpointEntry> ReadOffsetCheckpointEntry(absl::string_view key, absl::string_view value) {
   const auto log_dir_and_partition = DecodeState<std::string, TopicPartition>(key);
   if (!log_dir_and_partition)
-    return absl::InvalidArgumentError(absl::StrCat("key ", absl::CHexEscape(key), " is not log dir and partition"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("key ", absl::CHexEscape(key), " does not encode a log dir and a partition"));
   const auto& [log_dir, partition] = *log_dir_and_partition;
   const auto offset = DecodeState<Offset>(value);
   if (!offset) return absl::InvalidArgumentError(absl::StrCat("value ", absl::CHexEscape(value), " is not an offset"));
   SLIP_RETURN_IF_ERROR(ValidateTopicName(partition.topic));
   if (partition.partition < 0 || std::get<0>(*offset) < Offset{0})
-    return absl::InvalidArgumentError(
-        absl::StrCat(partition.ToString(), " with offset ", std::get<0>(*offset).value, " is below zero"));
+    return absl::InvalidArgumentError(absl::StrCat(partition.ToString(), " with offset ", std::get<0>(*offset).value,
+                                                   ": the partition number and the offset must not be negative"));
   return OffsetCheckpointEntry{log_dir, partition, std::get<0>(*offset)};
 }
 

@@ -96,8 +96,9 @@ Admin::Result<TransactionsByProducer> Admin::ListTransactions(std::vector<int64_
     if (absl::IsUnimplemented(called)) continue;
     if (!called.ok()) co_return Annotate(called, cluster_);
     if (response.error_code != KafkaError::kNone)
-      co_return absl::UnavailableError(absl::StrCat("broker ", coordinator.value, " of the ", cluster_,
-                                                    " lists no transactions: ", KafkaErrorName(response.error_code)));
+      co_return absl::UnavailableError(
+          absl::StrCat("broker ", coordinator.value, " of the ", cluster_,
+                       " failed to list transactions: ", KafkaErrorName(response.error_code)));
     for (const ListedTransaction& transaction : response.transactions)
       transactions[transaction.producer_id] = transaction;
   }

@@ -88,7 +88,8 @@ asio::awaitable<Admin::Coordinators::Results> Admin::FindCoordinators(std::set<s
     if (coordinator == found.end())
       results.emplace(group, failure);
     else if (const KafkaError error = coordinator->second.error_code; error == KafkaError::kInvalidRequest)
-      results.emplace(group, absl::UnimplementedError(absl::StrCat("the ", cluster_, " has no consumer groups")));
+      results.emplace(group,
+                      absl::UnimplementedError(absl::StrCat("the ", cluster_, " does not support consumer groups")));
     else if (error != KafkaError::kNone)
       results.emplace(group, Refusal(absl::StrCat("no coordinator for group ", group), error));
     else

@@ -158,7 +158,7 @@ TEST_F(PartitionLogRemoteTest, Ts08_StateThatIsNoneLeavesTheLogAsItWas) {
   state_.epochs = {kEpoch2, kEpoch0};
   expect_refused(absl::StatusCode::kDataLoss, "epoch 0");
   state_.epochs = {kEpoch0, kEpoch3};
-  expect_refused(absl::StatusCode::kDataLoss, "up to 100");
+  expect_refused(absl::StatusCode::kDataLoss, "the log ends at offset 100");
   state_.log_start_offset = Offset{101};
   expect_refused(absl::StatusCode::kInvalidArgument, "101");
   EXPECT_EQ(log_->log_end_offset(), Offset{10});

@@ -69,8 +69,8 @@ TEST(ProducerSnapshotTest, Log46_DamageIsNamed) {
     return std::string(status.message());
   };
   EXPECT_EQ(fault(""), "size 0 is below 10");
-  EXPECT_THAT(fault(good.substr(0, good.size() - 1)), testing::HasSubstr("its CRC is"));
-  EXPECT_THAT(fault(good + "x"), testing::HasSubstr("its CRC is"));
+  EXPECT_THAT(fault(good.substr(0, good.size() - 1)), testing::HasSubstr("the snapshot's CRC is"));
+  EXPECT_THAT(fault(good + "x"), testing::HasSubstr("the snapshot's CRC is"));
   std::string version = good;
   version[1] = 2;
   EXPECT_EQ(fault(version), "version 2 is not known");

@@ -169,7 +169,8 @@ TEST(ProducerRunCheckTest, Log70_OutsideTheOpenTransactionIsRefused) {
     return status;
   };
   EXPECT_TRUE(check({plain, inside, marker, plain}).ok());
-  EXPECT_EQ(check({inside, plain}).message(), "producer 1 writes outside its open transaction");
+  EXPECT_EQ(check({inside, plain}).message(),
+            "producer 1 wrote a non-transactional batch while its transaction was open");
   (void)table.Apply(RecordBatchView(MakeBatch(inside)));
   EXPECT_FALSE(check({plain}).ok());
   EXPECT_TRUE(check({marker, plain}).ok());

@@ -30,7 +30,8 @@ void MemberEngine::ChangeCore(const auto& change) {
 }
 
 Replicas::Status MemberEngine::Open(const Member::Options& options) {
-  if (!send_) return ToStatus(absl::InvalidArgumentError("send is empty: no report would reach the controller"));
+  if (!send_)
+    return ToStatus(absl::InvalidArgumentError("the callback send is empty: no report would reach the controller"));
   if (options.heartbeat_interval.count() < 1)
     return ToStatus(absl::InvalidArgumentError("heartbeat_interval is below 1 ms"));
   if (Status opened = Replicas::Open(WithCallbacks(options.replicas), replicas_); !opened.ok()) return opened;
@@ -171,7 +172,8 @@ Replicas::Status MemberEngine::Leave(std::chrono::milliseconds timeout) {
   if (has_left()) return {};
   return ToStatus(
       has_ended_ ? absl::CancelledError("closed")
-                 : absl::DeadlineExceededError("the controller has not given this broker's partitions to others yet"));
+                 : absl::DeadlineExceededError(
+                       "the controller has not moved the leadership of this broker's partitions to other brokers yet"));
 }
 
 void MemberEngine::SendReports() {

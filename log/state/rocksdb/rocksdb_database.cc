@@ -127,7 +127,8 @@ absl::Status RocksDbDatabase::ReadKinds() {
   for (entry->SeekToFirst(); entry->Valid(); entry->Next()) {
     const std::string name = entry->key().ToString();
     const std::string kind = entry->value().ToString();
-    if (!IsKind(kind)) return absl::DataLossError(absl::StrCat(path_.native(), ": state ", name, " has no kind"));
+    if (!IsKind(kind))
+      return absl::DataLossError(absl::StrCat(path_.native(), ": state ", name, " has an invalid state type"));
     State& state = states_[name];
     state.kind = static_cast<StateKind>(kind[0]);
     if (state.column_family != nullptr) {
@@ -139,7 +140,8 @@ absl::Status RocksDbDatabase::ReadKinds() {
                                      absl::StrCat(path_.native(), ": state ", name)));
   }
   if (unnamed > 0)
-    return absl::DataLossError(absl::StrCat(path_.native(), ": ", unnamed, " column families are not states"));
+    return absl::DataLossError(
+        absl::StrCat(path_.native(), ": ", unnamed, " column families do not belong to any known state"));
   return FromRocksDb(entry->status(), path_.native());
 }
 

@@ -50,7 +50,8 @@ std::string EncodeStoredValue(const StateValue& value) {
 
 absl::StatusOr<StoredValue> DecodeStoredValue(absl::string_view stored) {
   if (stored.size() < kExpiryBytes)
-    return absl::DataLossError(absl::StrCat("a value of ", stored.size(), " bytes is below ", kExpiryBytes));
+    return absl::DataLossError(
+        absl::StrCat("a stored value of ", stored.size(), " bytes is too short: the minimum is ", kExpiryBytes));
   return StoredValue{{ReadBigEndian<int64_t>(AsBytes(stored), 0)}, stored.substr(kExpiryBytes)};
 }
 

@@ -76,7 +76,8 @@ TEST_F(LocalRemoteStorageTest, Ts05_WhatNoSegmentHoldsIsNotFound) {
   EXPECT_TRUE(absl::IsNotFound(Find(3, 100).status())) << "behind it";
   EXPECT_TRUE(absl::IsNotFound(Find(3, 9).status())) << "before it";
   EXPECT_TRUE(absl::IsNotFound(Find(2, 50).status())) << "of another epoch";
-  EXPECT_THAT(std::string(Find(2, 50).status().message()), HasSubstr("offset 50 holds it in leader epoch 2"));
+  EXPECT_THAT(std::string(Find(2, 50).status().message()),
+              HasSubstr("offset 50 contains that offset in leader epoch 2"));
 }
 
 TEST_F(LocalRemoteStorageTest, APartitionOfWhichNothingWasMovedIsNotFound) {

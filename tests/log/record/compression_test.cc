@@ -132,7 +132,7 @@ TEST(Compression, Bad11_ASnappyBlockMayNotClaimMoreThanItCanHold) {
   const auto stream = FromHex("8080808001 00");  // claims 256 MiB in one byte
   const auto back = Decompress(Compression::kSnappy, stream, size_t{1} << 30);
   EXPECT_TRUE(absl::IsDataLoss(back.status())) << back.status();
-  EXPECT_THAT(std::string(back.status().message()), HasSubstr("claims 268435456"));
+  EXPECT_THAT(std::string(back.status().message()), HasSubstr("claims an impossible uncompressed size of 268435456"));
 }
 
 // LOG-23

@@ -89,7 +89,7 @@ TEST_F(HeapLogTest, AFileOfAnotherFormatIsRefusedAndStays) {
   ASSERT_TRUE(ReplaceFile(io_, "/states", "something else\n").ok());
   const absl::Status opened = Open().status();
   EXPECT_TRUE(absl::IsDataLoss(opened));
-  EXPECT_THAT(std::string(opened.message()), HasSubstr("/states: is no state file"));
+  EXPECT_THAT(std::string(opened.message()), HasSubstr("/states: is not a state file"));
   EXPECT_EQ(Content(), "something else\n");
 }
 

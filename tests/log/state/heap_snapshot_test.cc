@@ -69,11 +69,12 @@ TEST(HeapSnapshotTest, WhatIsWrongUnderARightCrcIsNamed) {
   EXPECT_EQ(Fault(AsText(FromHex("0002 00000000 00000000"))), "version 2, only 1 is known");
   EXPECT_EQ(fault("00000000 00"), "1 bytes follow the 0 states");
   EXPECT_EQ(fault("ffffffff"), "-1 states");
-  EXPECT_THAT(fault("7fffffff"), HasSubstr("no state begins"));                          // allocates nothing
-  EXPECT_THAT(fault("00000001 00000001 61 03 00000000"), HasSubstr("no state begins"));  // a checkpoint is elsewhere
-  EXPECT_THAT(fault("00000001 00000001 61 00 ffffffff"), HasSubstr("no state begins"));
-  EXPECT_THAT(fault("00000001 00000001 2f 00 00000000"), HasSubstr("no state begins"));  // named "/"
-  EXPECT_EQ(fault("00000002 00000001 61 00 00000000 00000001 61 01 00000000"), "state 'a' is there twice");
+  EXPECT_THAT(fault("7fffffff"), HasSubstr("invalid state header"));  // allocates nothing
+  EXPECT_THAT(fault("00000001 00000001 61 03 00000000"),
+              HasSubstr("invalid state header"));  // a checkpoint is elsewhere
+  EXPECT_THAT(fault("00000001 00000001 61 00 ffffffff"), HasSubstr("invalid state header"));
+  EXPECT_THAT(fault("00000001 00000001 2f 00 00000000"), HasSubstr("invalid state header"));  // named "/"
+  EXPECT_EQ(fault("00000002 00000001 61 00 00000000 00000001 61 01 00000000"), "state 'a' appears twice");
   const std::string entry = "00000001 6b 0000000000000000 00000000", expiry = "00000001 6b ffffffffffffffff 00000000";
   EXPECT_EQ(fault("00000001 00000001 61 00 00000002" + entry + entry), "entry 1 of 2 of state 'a' is broken");
   EXPECT_EQ(fault("00000001 00000001 61 00 00000001" + expiry), "entry 0 of 1 of state 'a' is broken");

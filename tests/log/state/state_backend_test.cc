@@ -187,7 +187,8 @@ TEST_P(StateBackendTest, ABatchWithOneBadChangeChangesNothing) {
        },
        "an expiry at -1 ms"},
       {[&](StateBatch& batch) { batch.Append(positions.id(), "key", {"value"}); }, "positions: an append to a value"},
-      {[&](StateBatch& batch) { batch.Put(checkpoint.id(), "key", {"value"}); }, "is not log dir and partition"},
+      {[&](StateBatch& batch) { batch.Put(checkpoint.id(), "key", {"value"}); },
+       "does not encode a log dir and a partition"},
       {[&](StateBatch& batch) {
          checkpoint.Put(batch, LogDir().native(), {"a b", 0}, Offset{1});
        },
@@ -195,8 +196,9 @@ TEST_P(StateBackendTest, ABatchWithOneBadChangeChangesNothing) {
       {[&](StateBatch& batch) {
          checkpoint.Put(batch, LogDir().native(), {"a", -1}, Offset{1});
        },
-       "below zero"},
-      {[&](StateBatch& batch) { checkpoint.Put(batch, LogDir().native(), kA0, Offset{-1}); }, "below zero"},
+       "offset must not be negative"},
+      {[&](StateBatch& batch) { checkpoint.Put(batch, LogDir().native(), kA0, Offset{-1}); },
+       "offset must not be negative"},
       {[&](StateBatch& batch) {
          batch.Put(checkpoint.id(), EncodeState(LogDir().native(), kA0), {EncodeState(Offset{1}), Timestamp{5}});
        },

@@ -290,7 +290,8 @@ TEST_F(RocksDbBackendTest, AValueTooShortForItsExpiryIsDataLoss) {
   const StateId id = OpenPositions().id();
   const absl::Status read = backend_->Get(id, "key").status();
   EXPECT_TRUE(absl::IsDataLoss(read)) << read;
-  EXPECT_THAT(std::string(read.message()), HasSubstr("state positions: a value of 5 bytes is below 8"));
+  EXPECT_THAT(std::string(read.message()),
+              HasSubstr("state positions: a stored value of 5 bytes is too short: the minimum is 8"));
   EXPECT_TRUE(absl::IsDataLoss(backend_->Scan(id, "", [](absl::string_view, absl::string_view) { return true; })));
 }
 

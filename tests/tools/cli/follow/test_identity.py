@@ -29,7 +29,7 @@ class IdentityTest(ProgramTestCase):
         self.assertEqual(write_to("paid-copy")[0].terminate(), EXIT_DONE)
         _, address = write_to("paid")
         run = self.start(*follow, address)
-        wait_until(lambda: "others have written to this log" in run.stderr, lambda: str(run), 30)
+        wait_until(lambda: "another process has written to this log" in run.stderr, lambda: str(run), 30)
         run.terminate()
 
     def test_a_copy_without_a_partition_belongs_to_no_cluster(self):
