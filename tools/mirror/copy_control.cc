@@ -32,7 +32,7 @@ absl::Status CheckStartSkipsNothing(const MirroredPartition& partition, const Mi
   const bool skips = partition.copied_to >= Offset{0} && position.source_next > partition.copied_to;
   if (!skips || position.chosen != ChosenPlace::kStart) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "the target has lost all its records, and --start-at would leave them out; restart without it to copy them "
+      "the target has lost all its records, and --start-at would skip them; restart without --start-at to copy them "
       "again");
 }
 
@@ -297,8 +297,9 @@ bool CopyControl::StopLoop(MirroredPartition& partition) {
                       "topic out of one mirror, or stop the others: this mirror resumes about two minutes later"));
   } else {
     Detach(partition);
-    partition.BecomeFindingPosition(absl::UnavailableError(
-        "another mirror has copied the topic from the target; copying begins in about two minutes if it has stopped"));
+    partition.BecomeFindingPosition(
+        absl::UnavailableError("another mirror has copied the topic from the target; copying begins in about two "
+                               "minutes if that mirror has stopped"));
     if (std::exchange(reported_wait_, true)) return true;
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat(partition.source.topic, ": ", partition.reason().message())});

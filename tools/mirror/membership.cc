@@ -23,7 +23,8 @@ constexpr std::chrono::seconds kLeaveTimeout{1};
 
 absl::Status AddRemedyForJoin(const absl::Status& joined) {
   if (!absl::IsPermissionDenied(joined)) return joined;
-  return absl::PermissionDeniedError(absl::StrCat(joined.message(), "; allow its user to READ that group there"));
+  return absl::PermissionDeniedError(
+      absl::StrCat(joined.message(), "; allow the mirror's user to READ that group in the target"));
 }
 
 }  // namespace

@@ -127,7 +127,8 @@ asio::awaitable<absl::StatusOr<JoinGroupResponse>> Membership::Join() {
       if (!refused_since_) refused_since_ = std::chrono::steady_clock::now();
       co_return Disagreement();
     } else if (response.error_code == kInvalidSessionTimeout) {
-      co_return absl::UnimplementedError("the target's group.min.session.timeout.ms is above 10 s");
+      co_return absl::UnimplementedError(
+          "the target's group.min.session.timeout.ms is above 10 s, the mirror's session timeout");
     } else if (response.error_code == KafkaError::kMemberIdRequired) {
       member_id_ = response.member_id;
     } else {

@@ -125,7 +125,8 @@ absl::StatusOr<const MirrorCheckpoint*> OffsetTranslator::CheckpointOf(const Top
             absl::StrCat("the target's ", copy.topic, " is the copy of topic ", original,
                          "; give that name, and the mirror's --topic-prefix and --rename"));
   if (checkpoints_.count(copy) > 1)
-    return absl::FailedPreconditionError("mirrors from several clusters have written it; name one with --source");
+    return absl::FailedPreconditionError(
+        "mirrors from several clusters have written this partition; choose one cluster with --source");
   const auto found = checkpoints_.find(copy);
   if (found == checkpoints_.end() ||
       AreDifferentTopics(found->second.target_topic_id, target_.metadata().topics.at(copy.topic).topic_id))
@@ -133,12 +134,12 @@ absl::StatusOr<const MirrorCheckpoint*> OffsetTranslator::CheckpointOf(const Top
         "the target has no checkpoint of a mirror for this partition. Check that the clusters are not swapped; "
         "a link keeps the offsets, so they need no translation");
   if (has_source() && !source_.metadata().LeaderOf(name))
-    return absl::NotFoundError(
-        absl::StrCat("the source does not have it; ", HowToOmitSource(config_), " if the topic was deleted"));
+    return absl::NotFoundError(absl::StrCat("the source does not have this partition; ", HowToOmitSource(config_),
+                                            " if the topic was deleted"));
   if (has_source() &&
       AreDifferentTopics(found->second.source_topic_id, source_.metadata().topics.at(name.topic).topic_id))
-    return absl::FailedPreconditionError(absl::StrCat("the source has created the topic again; ",
-                                                      HowToOmitSource(config_), " for offsets of the old one"));
+    return absl::FailedPreconditionError(absl::StrCat("the topic was deleted and created again at the source; ",
+                                                      HowToOmitSource(config_), " for offsets of the old topic"));
   return &found->second;
 }
 

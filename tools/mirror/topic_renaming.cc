@@ -55,7 +55,7 @@ absl::StatusOr<TopicRenaming> TopicRenaming::Parse(const std::vector<std::string
   for (const std::string& text : rules) {
     absl::StatusOr<Rule> rule = ParseRule(text);
     if (rule.ok() && !patterns.insert(PatternOfRule(text)).second)
-      rule = absl::InvalidArgumentError("its pattern is named twice");
+      rule = absl::InvalidArgumentError("another rule has the same pattern");
     if (!rule.ok()) {
       const bool is_printable = std::ranges::all_of(text, [](unsigned char c) { return absl::ascii_isprint(c); });
       return Annotate(rule.status(), absl::StrCat("'", is_printable ? text : absl::CHexEscape(text), "'"));
@@ -68,9 +68,9 @@ absl::StatusOr<TopicRenaming> TopicRenaming::Parse(const std::vector<std::string
 absl::StatusOr<TopicRenaming::Rule> TopicRenaming::ParseRule(const std::string& text) {
   const absl::string_view old_name = PatternOfRule(text);
   if (old_name.empty() || old_name.size() == text.size())
-    return absl::InvalidArgumentError("it is not OLD=NEW or PATTERN=REPLACEMENT");
+    return absl::InvalidArgumentError("a rule must be OLD=NEW or PATTERN=REPLACEMENT");
   if (absl::StrContains(absl::StrReplaceAll(old_name, {{"(?=", ""}, {"(?<=", ""}}), '='))
-    return absl::InvalidArgumentError("it has more than one '='; write each rule by itself");
+    return absl::InvalidArgumentError("the rule has more than one '='; give each rule separately");
   const absl::string_view new_name = absl::string_view(text).substr(old_name.size() + 1);
   if (new_name.empty())
     return absl::InvalidArgumentError("the new name is empty; in a shell, a rule with $1 needs single quotes");

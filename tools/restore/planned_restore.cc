@@ -234,11 +234,11 @@ absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreReque
   if (backup.catalog.damage().ok()) return absl::OkStatus();
 
   SLIP_RETURN_IF_ERROR(RefuseArchivedCatalog(backup));
-  return WithExitCode(absl::DataLossError(absl::StrCat(
-                          "the catalog is damaged; add --accept-gaps for the newest restore point, or give "
-                          "--at an intact one from `backup list`. ",
-                          kRecheckAdvice)),
-                      ExitCode::kDivergence);
+  return WithExitCode(
+      absl::DataLossError(absl::StrCat("the catalog is damaged; add --accept-gaps to use the newest restore point, or "
+                                       "set --at to an intact restore point from `backup list`. ",
+                                       kRecheckAdvice)),
+      ExitCode::kDivergence);
 }
 
 // Somebody who wants no history of all topics still needs each key of a compacted one, such as _schemas.
@@ -275,10 +275,9 @@ absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const R
   for (const std::string& sentence : choice.shortfalls) backup.warn(sentence);
   if (!choice.shortfalls.empty() && !request.accepts_gaps) {
     SLIP_RETURN_IF_ERROR(RefuseArchivedCatalog(backup));
-    return WithExitCode(
-        absl::OutOfRangeError(
-            "this restore would lack the first records of its range; add --accept-gaps to restore the others"),
-        ExitCode::kGap);
+    return WithExitCode(absl::OutOfRangeError("this restore would lack the first records of its range; add "
+                                              "--accept-gaps to restore the remaining records"),
+                        ExitCode::kGap);
   }
 
   ranges.merge(choice.ranges);

@@ -142,9 +142,9 @@ class ClusterAppendRun {
                           CheckTopicPatterns(topics, exclude, names, backup_.warn));
     if (misses.empty() && !selected.empty()) return RenameAll(config_.names, selected, backup_.warn);
     return CannotStart(absl::NotFoundError(
-        misses.empty()
-            ? "all matching topics are excluded"
-            : absl::StrCat(absl::StrJoin(misses, "; "), ". A topic that nobody has created again needs no --append")));
+        misses.empty() ? "all matching topics are excluded"
+                       : absl::StrCat(absl::StrJoin(misses, "; "),
+                                      ". To restore a deleted topic that was not created again, leave out --append")));
   }
 
   // Somebody may have deleted them on purpose, so they stop no other topic.
@@ -200,9 +200,9 @@ class ClusterAppendRun {
     const RestoreTarget::Step look = [&]() -> asio::awaitable<absl::Status> {
       SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> copies, co_await FindCopiesOfLinks(target_.admin(), names));
       if (copies.empty()) co_return co_await RefuseCopiesOfMirrors(target_, names);
-      co_return absl::FailedPreconditionError(
-          absl::StrCat("topic ", *copies.begin(),
-                       " of the target is the copy of a link; append at its source, or promote it first"));
+      co_return absl::FailedPreconditionError(absl::StrCat(
+          "topic ", *copies.begin(),
+          " of the target is the copy of a link; append at the link's source, or promote the topic first"));
     };
     co_return co_await target_.Persist(look);
   }

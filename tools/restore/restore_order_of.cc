@@ -36,7 +36,7 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreRequest& re
                                const WarningSink& warn, RestoreOrder& order) {
   for (const std::string& from : names.PlainNames())
     if (!plan.source.topics.contains(from))
-      return UsageError(absl::StrCat("--rename: topic ", Printable(from), " is not among the restored ones"));
+      return UsageError(absl::StrCat("--rename: topic ", Printable(from), " is not among the topics to restore"));
   std::vector<std::string> topics;
   for (const auto& [name, described] : plan.source.topics) topics.push_back(name);
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameAll(names, topics, warn));

@@ -71,7 +71,7 @@ absl::StatusOr<Timestamp> ParseRangeTime(const std::string& text) {
 
 absl::Status CheckRangeFlags(const RestoreRequest& request) {
   if (request.to_offset && request.from_offset.value_or(0) >= *request.to_offset)
-    return UsageError("--to-offset must be above the first offset, since it is the one after the last record");
+    return UsageError("--to-offset must be above the first offset, since --to-offset is exclusive");
   if (request.from_time.empty() || request.to_time.empty()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const Timestamp to, BlameFlag("--to-time", ParseRangeTime(request.to_time)));
   SLIP_ASSIGN_OR_RETURN(const Timestamp from, BlameFlag("--from-time", ParseRangeTime(request.from_time)));

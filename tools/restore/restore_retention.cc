@@ -70,7 +70,8 @@ asio::awaitable<absl::Status> ReadPresentRetention(RestoreTarget& target, std::m
     SLIP_CO_ASSIGN_OR_RETURN(settings, co_await ReadSettingsOf(target.admin(), names, &undescribed));
     for (const auto& [name, error] : undescribed)
       if (IsRetriable(error) && target.metadata().topics.contains(name))
-        co_return absl::UnavailableError(absl::StrCat("the target does not describe topic ", name, " yet"));
+        co_return absl::UnavailableError(
+            absl::StrCat("the target has not reported the settings of topic ", name, " yet"));
     co_return absl::OkStatus();
   };
   const absl::Status result = co_await target.Persist(read);

@@ -133,7 +133,7 @@ class ClusterRestoreRun {
       if (!restored.contains(topic))
         return absl::FailedPreconditionError(
             absl::StrCat("topic ", *restored.begin(), " is already restored from an earlier restore point, and topic ",
-                         topic, " is not; name only the further topics with --topic, or add --at '",
+                         topic, " is not; name only the remaining topics with --topic, or add --at '",
                          FormatPointInTime(plan.summary.time), "'"));
     backup_.warn(
         "these topics are already restored from an earlier restore point, and get no newer records; to restore newer "

@@ -41,8 +41,8 @@ absl::StatusOr<PlannedRestore> PlanLogDirRestore(const OpenedBackup& backup, con
     return WithExitCode(
         absl::NotFoundError(absl::StrCat(
             request.log_dir,
-            " holds an unfinished restore from a restore point that this backup lacks: it was pruned, or is of "
-            "another backup. Choose a new directory, or replace it by giving another --at")),
+            " holds an unfinished restore from a restore point that this backup lacks: it was pruned, or belongs to "
+            "another backup. Choose a new directory, or replace the unfinished restore by giving another --at")),
         ExitCode::kCannotStart);
   SLIP_ASSIGN_OR_RETURN(
       PlannedRestore restore,
@@ -82,9 +82,9 @@ absl::StatusOr<RestoreResult> RestoreToLogDir(const OpenedBackup& backup, const 
         ExitCode::kDivergence);
   if (!result.ok()) return WithBackupExitCode(result.status(), ExitCode::kRuntime);
   if (const size_t lost = restore.lost->count(); lost > 0 && !request.accepts_gaps)
-    return WithExitCode(absl::DataLossError(absl::StrCat("the backup has lost ", Counted(lost, "range", "ranges"),
-                                                         " of this restore point; --accept-gaps restores the others. ",
-                                                         kRecheckAdvice)),
+    return WithExitCode(absl::DataLossError(absl::StrCat(
+                            "the backup has lost ", Counted(lost, "range", "ranges"),
+                            " of this restore point; --accept-gaps restores the intact records. ", kRecheckAdvice)),
                         ExitCode::kDivergence);
   if (result->audit) SLIP_RETURN_IF_ERROR(ConcludeRestore(*result->audit, backup.warn));
 

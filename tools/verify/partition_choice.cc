@@ -44,7 +44,7 @@ std::set<std::string> TopicsOfClusters(const BatchSource& a, const BatchSource& 
 
 absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const SidePatterns& filter) {
   return WithExitCode(
-      absl::NotFoundError(absl::StrCat("nothing to compare: no partition in A (", a.name(), ") nor in B (", b.name(),
+      absl::NotFoundError(absl::StrCat("nothing to compare: no partition in A (", a.name(), ") or in B (", b.name(),
                                        ")", filter.ExplainMisses(TopicsOfClusters(a, b)))),
       ExitCode::kCannotStart);
 }

@@ -19,7 +19,7 @@ class LinkSchemasTest(TopicsTestCase):
         west.set_faults(login="Bearer of-west")
         refused = self.link(config, ".*", **options)
         self.assertEqual(refused.wait(), EXIT_CANNOT_START, str(refused))
-        self.assertIn("keeps ids only in IMPORT", refused.stderr)
+        self.assertIn("keeps schema ids only in mode IMPORT", refused.stderr)
 
         west.set_faults()
         west.set_mode("IMPORT")

@@ -145,7 +145,7 @@ class EmptiedLogTest(TwoLeadersTestCase):
 
         self.empty_before_next_batch(take_only_sequence_0)
         self.source.produce("orders", 0, range(COPIED, COPIED + 2))
-        run.wait_for_output("--start-at would leave them out")
+        run.wait_for_output("--start-at would skip them")
         self.assertEqual(run.terminate(), EXIT_RUNTIME, str(run))
 
         self.mirror()

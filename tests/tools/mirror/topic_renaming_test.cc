@@ -49,7 +49,7 @@ TEST(TopicRenamingTest, TheFirstRuleWinsAndOthersGetThePrefix) {
 
 TEST(TopicRenamingTest, AWrongRuleIsNamedWithItsMistake) {
   const std::vector<std::array<const char*, 2>> cases = {
-      {"orders", "is not OLD=NEW"},  {"=a", "is not OLD=NEW"},        {"(.*)=", "single quotes"},
+      {"orders", "must be OLD=NEW"}, {"=a", "must be OLD=NEW"},       {"(.*)=", "single quotes"},
       {"a=b,c=d", "more than one"},  {"(a=b", "regular expression"},  {"(.*)=$2", "no group 2"},
       {"(.*)=${x}", "no group x"},   {"(.*)=$", "must name a group"}, {"(.*)=${1", "must name a group"},
       {"(.*)=\\1", "may have only"}, {"a=b c", "may have only"},
@@ -59,7 +59,7 @@ TEST(TopicRenamingTest, AWrongRuleIsNamedWithItsMistake) {
     EXPECT_THAT(message, HasSubstr(rule));
     EXPECT_THAT(message, HasSubstr(mistake));
   }
-  EXPECT_THAT(std::string(TopicRenaming::Parse({"a=b", "a=c"}, "").status().message()), HasSubstr("twice"));
+  EXPECT_THAT(std::string(TopicRenaming::Parse({"a=b", "a=c"}, "").status().message()), HasSubstr("same pattern"));
 }
 
 TEST(TopicRenamingTest, IllegalAndInternalNamesAreRefused) {

@@ -224,7 +224,7 @@ class ClustersGateTest(GateTestCase):
         self.source.produce("quiet", 0, range(5))
         self.mirror("--group", ".*")
         self.assertRegex(self.check(EXIT_DIVERGENCE, "verify", "--complete", url(self.source), url(self.target), "--topic", "quiet",
-                                    "--group", "billing").stdout, "group billing: .*it has no offsets of these topics")
+                                    "--group", "billing").stdout, "group billing: .*the group has no committed offsets for these topics")
         self.target.commit("billing", "quiet", 0, 5)  # `lead` lists each group as one that has had members
         for topics in "quiet", ".*":
             for groups in "billing", ".*":

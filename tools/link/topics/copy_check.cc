@@ -126,7 +126,8 @@ asio::awaitable<std::map<std::string, absl::Status>> CheckCopies(asio::io_contex
     const size_t there = source.metadata.topics.at(from).partitions.size();
     const size_t here = image.FindTopic(to) == nullptr ? 0 : image.FindTopic(to)->partitions.size();
     if (here > there) {
-      result = absl::FailedPreconditionError(absl::StrCat("it has ", here, " partitions, and the source ", there));
+      result = absl::FailedPreconditionError(
+          absl::StrCat("the target's topic has ", here, " partitions, but the source's has only ", there));
       continue;
     }
     for (const auto& [number, leader] : source.metadata.topics.at(from).partitions)

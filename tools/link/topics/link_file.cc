@@ -147,8 +147,8 @@ absl::Status ParseRequiredLine(absl::string_view line, LinkFile& file) {
   if (words.size() > 4 && words[0] == kPromotedLine) {
     std::optional<PromotedTopic> promoted = ParsePromotedLine(words);
     if (!promoted)
-      return absl::DataLossError(
-          absl::StrCat("'", line, "' is damaged; if you remove it, the link uses the state saved in the target"));
+      return absl::DataLossError(absl::StrCat(
+          "'", line, "' is damaged; if you remove this line, the link uses the state saved in the target"));
     file.topics[words[1]].promoted = std::move(promoted);
     return absl::OkStatus();
   }

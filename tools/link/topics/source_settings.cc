@@ -50,7 +50,7 @@ asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector
   for (const auto& [copy, error] : undescribed)
     if (IsRetriable(error))
       result = absl::UnavailableError(
-          absl::StrCat("the target does not describe topic ", copy, ": ", KafkaErrorName(error)));
+          absl::StrCat("the target does not report the settings of topic ", copy, ": ", KafkaErrorName(error)));
   for (const std::string& copy : copies) {
     if (!known.contains(copy))
       lines.push_back(KeepsSettingsOfCopy(

@@ -96,9 +96,10 @@ CopyObstacles TopicRoster::ProveEmpty(const MirroredTopics& topics) {
   for (const auto& [copy, since] : taken_over_at_) {
     const bool is_late = now - since > kTakeOverPatience;
     is_in_hurry = is_in_hurry || !is_late;
-    waiting[copy] = {MirrorState::kFindingPosition,
-                     is_late ? absl::UnavailableError("not taken over yet: the link does not lead all its partitions")
-                             : absl::OkStatus()};
+    waiting[copy] = {
+        MirrorState::kFindingPosition,
+        is_late ? absl::UnavailableError("not taken over yet: the link does not lead all of the topic's partitions")
+                : absl::OkStatus()};
   }
   const absl::Status noted = linked_.BecomeProvenEmpty(proven);
   for (const std::string& copy : proven) {
@@ -175,11 +176,12 @@ absl::Status TopicRoster::CheckTopics(const std::function<bool(const std::string
                             return partitions_.all().contains({link.source_topic, p.first});
                           });
     if (!is_whole)
-      return absl::FailedPreconditionError(absl::StrCat(
-          "the link has not found all of ", name,
-          " at the source; try again if the link has just started, or the topic ",
-          "has just grown or been deleted. If the source hides it, allow DESCRIBE, or accept it with --excuse topic:",
-          link.source_topic));
+      return absl::FailedPreconditionError(
+          absl::StrCat("the link has not found all partitions of ", name,
+                       " at the source; try again if the link has just started, or the topic ",
+                       "has just grown or been deleted. If the source hides the topic, allow DESCRIBE, or accept it "
+                       "with --excuse topic:",
+                       link.source_topic));
   }
   return absl::OkStatus();
 }

@@ -161,8 +161,8 @@ class Forecaster final : private CheckpointKeeper::Owner {
       forecast.owner = WhoseTopic(facts.at(topic->target));
       forecast.may_have_aborted_values = MayHaveAbortedValues(facts.at(topic->target));
       if (!MayWriteRecords(forecast.owner) && !IsLeftUntouched(forecast.owner))
-        forecast.unknown.Update(
-            absl::UnavailableError("the topic's settings, offsets or saved replication direction cannot be read now"));
+        forecast.unknown.Update(absl::UnavailableError(
+            "cannot read the topic's settings, its offsets, or which cluster it was copied from"));
     }
   }
 

@@ -143,7 +143,8 @@ asio::awaitable<bool> CheckpointKeeper::StoreNow(bool all) {
     const bool is_stored = stored.contains(partition.target);
     have_all = have_all && (is_stored || !waits);
     if (waits && !is_stored && !is_running)
-      partition.BecomeFindingPosition(absl::UnavailableError("its checkpoint cannot be stored in the target yet"));
+      partition.BecomeFindingPosition(
+          absl::UnavailableError("the partition's checkpoint cannot be stored in the target yet"));
     if (!is_stored && !(waits && (is_running || !noted.has_jumped) && HasToDoWithout())) continue;
     if (const MirrorCheckpoint* const checkpoint = store_.Find(partition.target); checkpoint != nullptr && is_stored) {
       noted.noted_to = checkpoint->next.source;

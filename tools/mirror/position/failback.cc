@@ -168,14 +168,14 @@ asio::awaitable<absl::StatusOr<KeptRecords>> Failback::Keep(TopicPartition sourc
     co_return Restate(
         kept.status(), absl::StatusCode::kFailedPrecondition,
         absl::StrCat("the records that were never copied cannot be kept in a file: ", kept.status().message(),
-                     "; they are still in the target's log, and nothing is copied after them; solve that, or name ",
+                     "; they are still in the target's log, and nothing is copied after them; fix the error, or name ",
                      "another directory with --uncopied-dir"));
   if (!kept.ok()) ReportWait(source, kept.status());
   if (!kept.ok()) co_return kept.status();
   const absl::StatusOr<Offset> end_now = co_await readers_.target.ReplicatedEndOf(range.partition);
   if (!end_now.ok()) co_return end_now.status();
   if (*end_now == range.end) co_return *kept;
-  const absl::Status grows = absl::UnavailableError("somebody still writes to the target");
+  const absl::Status grows = absl::UnavailableError("a producer still writes to the target");
   ReportWait(source, grows);
   co_return grows;  // the next search keeps the rest
 }

@@ -23,7 +23,7 @@ absl::Status CheckGapIsPassed(const MirrorConfig& config, const std::string& top
   if (is_copy || !deletes) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       "nothing shows that the target's last records are copies, and ", is_purged ? "--follow-deletes" : "--repair-keys",
-      " would delete them; if they are, start once with --confirm-direction TOPIC"));
+      " would delete them; if they are copies, start once with --confirm-direction TOPIC"));
 }
 
 }  // namespace slipstream

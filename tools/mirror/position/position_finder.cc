@@ -449,7 +449,7 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
     if (!search.after_row.empty()) co_return search.after_row.front();
     if (search.after_last) co_return *search.after_last;
     if (search.from == target_start) co_return target_start;  // the copy begins later
-    co_return absl::NotFoundError("its records are not at the target");
+    co_return absl::NotFoundError("the records near this offset are not at the target");
   }
   // The source has no older records left, so the next one is looked for.
   Offset next_place = target_end;  // if nothing is left to read

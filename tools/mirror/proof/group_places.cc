@@ -170,7 +170,7 @@ void AddGroups(const GroupsAtSource& source, const MirrorConfig& config, AuditFa
     for (const auto& [partition, offset] : *committed)
       if (const auto topic = topics.find(partition.topic); topic != topics.end())
         offsets.emplace_back().partition = {topic->second->copy_name, partition.partition};
-    if (offsets.empty()) group.offsets = absl::NotFoundError("it has no offsets of these topics");
+    if (offsets.empty()) group.offsets = absl::NotFoundError("the group has no committed offsets for these topics");
     if (group.offsets.ok() || named.contains(name)) facts.groups.push_back(std::move(group));
   }
 }

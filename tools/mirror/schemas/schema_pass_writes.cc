@@ -14,15 +14,15 @@ absl::Status SchemaPass::CheckImportMode(const std::string& subject) {
   SLIP_ASSIGN_OR_RETURN(const std::string mode, target_.ReadMode(subject));
   if (mode == kImportMode) return absl::OkStatus();
   if (mode.empty())
-    return absl::FailedPreconditionError(
-        absl::StrCat(access.url, " has no import mode, so it would choose other ids; ", kImportingRegistries));
+    return absl::FailedPreconditionError(absl::StrCat(
+        access.url, " has no import mode, so it would assign different schema ids; ", kImportingRegistries));
 
   const std::string context = ContextOfSubject(subject);
   SLIP_ASSIGN_OR_RETURN(const std::string of_context, target_.ReadMode(context));
   const std::string& scope = of_context == kImportMode ? subject : context;
-  return absl::FailedPreconditionError(absl::StrCat("the target's registry is in mode ", access.login.Quote(mode),
-                                                    ", and keeps ids only in IMPORT (", kImportingRegistries,
-                                                    "); run: ", access.PrintModeCommand(scope, kImportMode)));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the target's registry is in mode ", access.login.Quote(mode), ", but keeps schema ids only in mode IMPORT (",
+      kImportingRegistries, "); run: ", access.PrintModeCommand(scope, kImportMode)));
 }
 
 // Applications at the target may use the alias, so only the user removes it.

@@ -87,7 +87,7 @@ absl::Status ReadGapChoices(absl::string_view text, MirrorConfig& config) {
     lacks_choice = !absl::ConsumeSuffix(&item, "=continue") || item.empty();
     topics.emplace_back(item);
   }
-  if (lacks_choice) return absl::InvalidArgumentError("is not stop or continue, nor TOPIC=continue");
+  if (lacks_choice) return absl::InvalidArgumentError("must be stop, continue or TOPIC=continue");
   SLIP_ASSIGN_OR_RETURN(config.with_gaps, TopicPatterns::Parse(topics));
   return absl::OkStatus();
 }
@@ -331,7 +331,7 @@ absl::StatusOr<std::string> ParseRegistryUrl(absl::string_view text) {
   const auto is_plain = [](char c) { return absl::ascii_isgraph(c) && !absl::StrContains(",?#", c); };
   if (!(absl::StartsWith(text, "http://") || absl::StartsWith(text, "https://")) ||
       !std::ranges::all_of(text, is_plain))
-    return absl::InvalidArgumentError("'https://HOST[:PORT][/PATH]' is expected, or the same with http");
+    return absl::InvalidArgumentError("expected a URL of the form 'http[s]://HOST[:PORT][/PATH]'");
   return std::string(text);
 }
 

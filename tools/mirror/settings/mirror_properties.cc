@@ -170,7 +170,8 @@ class FlowReader {
     const std::vector<std::string> names = SplitList(clusters.value);
     if (names.size() < 2)
       return absl::InvalidArgumentError(
-          absl::StrCat(file_.path(), ": 'clusters' names fewer than two clusters; such as clusters = east, west"));
+          absl::StrCat(file_.path(),
+                       ": 'clusters' names fewer than two clusters; list at least two, such as clusters = east, west"));
     found_ = {Show(clusters)};
     PropertyTable of_run;
     AddRunProperties(of_run, result.run);
@@ -218,9 +219,9 @@ class FlowReader {
     for (const PropertyLine& setting : file_.Unused())
       if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
         return absl::InvalidArgumentError(
-            absl::StrCat(file_.PlaceOf(setting), ": ", setting.key, ": 'clusters' has no ", unknown));
-    return absl::InvalidArgumentError(absl::StrCat(file_.path(), ": no flow is enabled; such as ", clusters[0], "->",
-                                                   clusters[1], ".enabled = true"));
+            absl::StrCat(file_.PlaceOf(setting), ": ", setting.key, ": 'clusters' does not list cluster ", unknown));
+    return absl::InvalidArgumentError(absl::StrCat(file_.path(), ": no flow is enabled; add a line such as ",
+                                                   clusters[0], "->", clusters[1], ".enabled = true"));
   }
 
   // Adds one notice about all settings without effect, and another for each likely mistake, or refuses a setting.
@@ -238,7 +239,7 @@ class FlowReader {
     for (const PropertyLine& setting : unused) {
       UnsupportedSetting unsupported{.text = "this line is not a known setting"};
       if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
-        unsupported.text = absl::StrCat(setting.key, " has no effect: 'clusters' has no ", unknown);
+        unsupported.text = absl::StrCat(setting.key, " has no effect: 'clusters' does not list cluster ", unknown);
       else if (brokers.contains(setting.key))
         unsupported.text = absl::StrCat(setting.key, " has no effect: no flow of this cluster is enabled");
       else if (LooksLikeASetting(setting.key, known))

@@ -51,8 +51,8 @@ absl::StatusOr<StartAt> ParseStartAt(absl::string_view text) {
     start.value = time->value;
     return start;
   }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "'", text, "' is none of beginning, end, common-end, an offset and a time such as 2026-12-22T14:29Z"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", text, "' is not beginning, end, common-end, an offset or a time such as 2026-12-22T14:29Z"));
 }
 
 std::string WarnOfStartInUtc(absl::string_view text, const absl::StatusOr<absl::TimeZone>& local) {

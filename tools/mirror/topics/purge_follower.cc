@@ -135,7 +135,8 @@ asio::awaitable<absl::Status> PurgeFollower::SpareGroups(Starts& starts, Holds& 
   co_await AwaitGroupPass();
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> later, co_await FindHiddenGroups(topics));
   hidden.insert(hidden.end(), later.begin(), later.end());
-  if (!groups_.has_found_all()) co_return absl::FailedPreconditionError("a cluster does not show all its groups");
+  if (!groups_.has_found_all())
+    co_return absl::FailedPreconditionError("the source or the target does not list all its consumer groups");
   const auto hold = [&](const std::string& topic, const std::string& group, const char* why) {
     holds[absl::StrCat("group ", group, why)].insert(topic);
     held.insert(topic);
@@ -182,7 +183,7 @@ asio::awaitable<absl::Status> PurgeFollower::Delete(Starts planned, PartitionRea
       if (!IsRetriable(refused.error))
         co_return absl::FailedPreconditionError(
             absl::StrCat("the target responds ", KafkaErrorName(refused.error), " for topic ", refused.partition.topic,
-                         "; it needs cleanup.policy=delete, and the mirror's user the permission DELETE"));
+                         "; the topic needs cleanup.policy=delete, and the mirror's user needs the permission DELETE"));
     co_return absl::OkStatus();
   };
   std::vector<BrokerId> brokers;

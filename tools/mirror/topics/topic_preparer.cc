@@ -48,9 +48,10 @@ absl::Status TopicPreparer::RefusalOf(const MirroredPartition& partition) const 
   const TopicEvidence evidence = EvidenceOf(partition.source.topic, partition.target.topic);
   const bool is_refused = evidence.Has(CopyEvidence::kForeign) || untouched_.contains(partition.target.topic);
   if (evidence.Has(CopyEvidence::kUnknown) || !is_refused) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "topic ", partition.target.topic, " of the target gets no more partitions, because some of its partitions are ",
-      "not known to be copies of the source's"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("topic ", partition.target.topic,
+                   " of the target is not given more partitions, because some of its partitions are ",
+                   "not known to be copies of the source's"));
 }
 
 TopicEvidence TopicPreparer::EvidenceOf(const std::string& from, const std::string& to) const {
@@ -199,11 +200,12 @@ asio::awaitable<TopicPreparer::JudgedTopics> TopicPreparer::Judge(const Mirrored
     JudgedTopic& topic = judged[from] = {.to = to, .owner = WhoseTopic(known), .partitions = known.partitions};
     SLIP_DEBUG("decision", "topic ", to, " of the target: ", DescribeOwnership(topic.owner));
     if (topic.owner == Ownership::kNeedsPolicy)
-      topic.waits_for = absl::UnavailableError("the target does not describe the topic's settings yet");
+      topic.waits_for = absl::UnavailableError("the target has not reported the topic's settings yet");
     if (topic.owner == Ownership::kUndecided && known.claim == TopicClaim::kUnavailable) {
       topic.waits_for =
-          Annotate(facts_.claims().status(), "the topic's saved replication direction cannot be read yet");
-      topic.waits_for.Update(absl::UnavailableError("the topic's saved replication direction cannot be read yet"));
+          Annotate(facts_.claims().status(), "cannot read yet which cluster the target's topic was copied from");
+      topic.waits_for.Update(
+          absl::UnavailableError("cannot read yet which cluster the target's topic was copied from"));
     }
 
     if (IsLeftUntouched(topic.owner))
@@ -262,7 +264,7 @@ asio::awaitable<absl::Status> TopicPreparer::GiveSettings(JudgedTopics& topics, 
   for (auto& [from, topic] : topics) {
     if (!topic.may_change() || has_settings_.contains(topic.to)) continue;
     if (settings_.AwaitsDescription(topic.to))
-      topic.waits_for = absl::UnavailableError("a cluster does not describe the topic's settings yet");
+      topic.waits_for = absl::UnavailableError("the source or the target has not reported the topic's settings yet");
     else
       has_settings_.insert(topic.to);
   }
@@ -438,7 +440,7 @@ absl::Status TopicPreparer::ExplainUntouched(const std::string& from, const Judg
         return absl::FailedPreconditionError(
             absl::StrCat(lead, "it is not a copy: ", partition.ToString(),
                          " has records, and the source has no such partition. After a "
-                         "failover, add it at the source and start again; ",
+                         "failover, add the partition at the source and start again; ",
                          "if the source's topic was created again with fewer partitions, ",
                          HowToCopyAgain(topic.to, clusters_.target())));
   }

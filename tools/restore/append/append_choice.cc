@@ -121,10 +121,10 @@ class AppendChooser {
   }
 
   Searched AskForRange() const {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "it is not known which records topic ", request_.in_use.name,
-        " lacks: it has another name or cluster than in the backup, has no id, or was restored. Choose them with "
-        "--from-time and --to-time; --from-offset 0 takes all"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot determine which records topic ", request_.in_use.name,
+                     " lacks: it has another name or cluster than in the backup, has no id, or was restored. Choose "
+                     "the records with --from-time and --to-time; --from-offset 0 takes all"));
   }
 
   // A range reaches back through the whole life. Without one, the records begin with the last accident.

@@ -48,7 +48,7 @@ std::string AppendRequest::AtFlagOf(size_t restore_point) const {
 
 absl::StatusOr<const TopicAtRestorePoint*> AppendRequest::At(size_t restore_point) const {
   SLIP_ASSIGN_OR_RETURN(const TopicAtRestorePoint* const then, restore_points.At(topic, restore_point));
-  if (then == nullptr) return absl::DataLossError("the catalog has lost a topic of a restore point");
+  if (then == nullptr) return absl::DataLossError("a topic of a restore point is missing from the backup's catalog");
   return then;
 }
 

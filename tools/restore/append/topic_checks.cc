@@ -33,7 +33,7 @@ absl::Status CheckBatchesFit(const TopicInUse& topic, const AppendChoice& choice
     return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("topic ", topic.name, " of the target has max.message.bytes=", limit,
-                   ", and would refuse a record batch of ", largest, " bytes; raise it above that"));
+                   ", and would refuse a record batch of ", largest, " bytes; raise the setting above that size"));
 }
 
 absl::Status CheckCheckpointsFit(const AppendChoice& choice) {
@@ -105,10 +105,10 @@ absl::Status CheckAppendedTopic(const TopicInUse& topic, const std::string& from
 
   const auto count = std::ssize(topic.partitions);
   if (count < described.partitions)
-    return absl::FailedPreconditionError(
-        absl::StrCat("topic ", topic.name, " of the target has ", Counted(count, "partition", "partitions"),
-                     " and had ", described.partitions, "; add the others with: kafka-topics.sh --bootstrap-server ",
-                     brokers, " --alter --topic ", topic.name, " --partitions ", described.partitions));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "topic ", topic.name, " of the target has ", Counted(count, "partition", "partitions"), ", but the backup has ",
+        described.partitions, "; add the missing partitions with: kafka-topics.sh --bootstrap-server ", brokers,
+        " --alter --topic ", topic.name, " --partitions ", described.partitions));
   if (count > described.partitions)
     warn(
         absl::StrCat("topic ", topic.name, " has ", count, " partitions and had ", described.partitions,

@@ -201,7 +201,7 @@ asio::awaitable<absl::Status> SearchForCopy(PartitionReader& reader, CopySearch&
     for (Offset next = piece.offsets.from; next < piece.offsets.to;) {
       if (bytes > search.bytes_max)
         co_return absl::ResourceExhaustedError(
-            absl::StrCat("it ends after ", bytes, " bytes of ", search.partition.ToString()));
+            absl::StrCat("the search stopped at its limit, after ", bytes, " bytes of ", search.partition.ToString()));
       SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
       if (batch == nullptr) break;
       const RecordBatchView& view = batch->view;

@@ -86,7 +86,8 @@ asio::awaitable<absl::StatusOr<MatchedAppend>> MatchAppended(AppendSource source
   MatchedAppend matched;
   while (from < to) {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
-    if (batch == nullptr) co_return absl::UnavailableError("the target does not show its last records yet");
+    if (batch == nullptr)
+      co_return absl::UnavailableError("the partition's last records cannot be read from the target yet");
     found.clear();
     SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords(collect));
     from = batch->view.next_offset();

@@ -46,7 +46,7 @@ absl::Status CountResponse(const PartitionData& data, Counting& counting) {
     counting.fetch_offset = batch.next_offset();
   }
   if (counting.left() == 0 || counting.fetch_offset < data.high_watermark) return absl::OkStatus();
-  return absl::OutOfRangeError(absl::StrCat("the target has ", counting.left(), " records more than the backup"));
+  return absl::OutOfRangeError(absl::StrCat("the target has ", counting.left(), " more records than the backup"));
 }
 
 }  // namespace

@@ -201,8 +201,9 @@ asio::awaitable<absl::Status> RestoreTarget::StoreAppends(Checkpoints checkpoint
   const absl::Status written = co_await WriteNotes(kAppendCheckpointsGroup, std::move(notes));
   if (KafkaErrorOf(written) == KafkaError::kOffsetMetadataTooLarge)
     co_return absl::FailedPreconditionError(
-        "an append needs checkpoints in the target, which refuses their size; set its offset.metadata.max.bytes to the "
-        "default of 4096, or restore under another name with --topic-prefix, without --append");
+        "an append needs checkpoints in the target, which rejects them as too large; set the target's "
+        "offset.metadata.max.bytes to the default of 4096, or restore under another name with --topic-prefix, without "
+        "--append");
   co_return LacksAppendCheckpoints(written);
 }
 

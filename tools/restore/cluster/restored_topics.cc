@@ -198,7 +198,7 @@ asio::awaitable<absl::Status> RestoredTopics::Describe(const Topics& topics) {
   for (const DescribeConfigsResult& topic : *described) {
     if (IsRetriable(topic.error_code))
       co_return absl::UnavailableError(
-          absl::StrCat("the target does not describe topic ", topic.resource_name, " yet"));
+          absl::StrCat("the target has not reported the settings of topic ", topic.resource_name, " yet"));
     settings_[topic.resource_name] = ReadSettings(topic);
   }
   co_return absl::OkStatus();

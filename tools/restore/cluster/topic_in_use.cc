@@ -83,7 +83,8 @@ asio::awaitable<absl::Status> LookOnceAtTopics(RestoreTarget& target, const std:
   if (!settings.ok()) co_return settings.status();
   for (const auto& [name, error] : undescribed)
     if (IsRetriable(error))
-      co_return absl::UnavailableError(absl::StrCat("the target does not describe topic ", name, " yet"));
+      co_return absl::UnavailableError(
+          absl::StrCat("the target has not reported the settings of topic ", name, " yet"));
   for (auto& [name, topic] : topics) topic.settings = std::move((*settings)[name]);
   const PartitionReader::Offsets starts = co_await target.reader().StartsOf(partitions);
   const PartitionReader::Offsets ends = co_await target.reader().EndsOf(partitions);
@@ -163,11 +164,11 @@ asio::awaitable<absl::Status> RefuseCopiesOfMirrors(RestoreTarget& target, std::
       // The other origins are those of the mirror's source. Earlier releases have not told them apart.
       const bool is_source = note.copy_of.empty() || note.copy_of.contains(cluster);
       if (!is_source || !MirrorMayStillRun(note, cluster, now)) continue;
-      co_return absl::FailedPreconditionError(
-          absl::StrCat("topic ", name,
-                       " of the target is the copy of a running mirror; append at its source, or stop it. A mirror "
-                       "that was killed counts as running for ",
-                       kMirrorMayStillRun.count(), " minutes"));
+      co_return absl::FailedPreconditionError(absl::StrCat(
+          "topic ", name,
+          " of the target is the copy of a running mirror; append at the mirror's source, or stop the mirror. A mirror "
+          "that was killed counts as running for ",
+          kMirrorMayStillRun.count(), " minutes"));
     }
   }
   co_return absl::OkStatus();

@@ -235,7 +235,7 @@ class GateGatherer final : public AuditedCopy {
     }
     const auto keeps_name = [](const auto& topic) { return topic.first == topic.second; };
     if (AreOneSide() && std::ranges::any_of(listed_, keeps_name))
-      return UsageError("A and B are the same, and no topic is a copy of itself");
+      return UsageError("A and B are the same, so a topic would be compared with itself");
     return absl::OkStatus();
   }
 
@@ -491,7 +491,8 @@ class GateGatherer final : public AuditedCopy {
       if (absl::IsNotFound(source.status()) && !was_copied && !literal.contains(name)) continue;  // it is B's own
       TopicFacts& topic = AddTopic(name);
       topic.was_copied = was_copied;
-      topic.source = source.ok() ? absl::UnavailableError("its list of topics lacks this one") : source.status();
+      topic.source = source.ok() ? absl::UnavailableError("the topic is missing from the source's list of topics")
+                                 : source.status();
     }
     for (const std::string& name : excluded_) AddTopic(name).excuse = NameExclusionOf(name);
   }

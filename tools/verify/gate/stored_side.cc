@@ -308,7 +308,7 @@ class BackupSide final : public StoredSide {
       for (const OffsetRange& gap : mark.gaps) start = std::max(start, gap.to);
       return LogEnds{std::min(start, mark.end), mark.end};
     }
-    if (mark.gaps.empty()) return absl::DataLossError("the backup does not know where the partition ended");
+    if (mark.gaps.empty()) return absl::DataLossError("the backup has not recorded the partition's end offset");
     return absl::DataLossError(absl::StrCat("the backup lacks offsets ", mark.gaps.front().from.value, " to ",
                                             mark.gaps.front().to.value - 1));
   }

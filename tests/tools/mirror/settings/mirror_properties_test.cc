@@ -229,7 +229,7 @@ TEST(MirrorProperties, TheFlowsOwnSettingWins) {
 
 TEST(MirrorProperties, WrongOnesAreNamed) {
   EXPECT_THAT(FlowErrorOf(""), HasSubstr("clusters"));
-  EXPECT_THAT(FlowErrorOf(kTwoClusters), HasSubstr("no flow is enabled; such as east->west.enabled = true"));
+  EXPECT_THAT(FlowErrorOf(kTwoClusters), HasSubstr("no flow is enabled; add a line such as east->west.enabled = true"));
   EXPECT_THAT(FlowErrorOf("clusters=a,b\na->b.enabled=true\n"), HasSubstr("a.bootstrap.servers is missing"));
   EXPECT_THAT(FlowErrorOf(absl::StrCat(kTwoClusters, "east->west.enabled=true\neast->west.topics=(\n")),
               HasSubstr("topics of east->west"));
@@ -352,7 +352,7 @@ TEST(MirrorProperties, ATypingErrorIsNotTakenForAnotherSetting) {
     EXPECT_THAT(FlowErrorOf(absl::StrCat(kTwoClusters, "east->west.enabled = true\n", key, " = a\n")),
                 HasSubstr(absl::StrCat("line 5: there is no setting ", key, ", did you mean ", meant, "?")));
   EXPECT_THAT(FlowErrorOf(absl::StrCat(kTwoClusters, "est->west.enabled = true\n")),
-              HasSubstr("line 4: est->west.enabled: 'clusters' has no est"));
+              HasSubstr("line 4: est->west.enabled: 'clusters' does not list cluster est"));
 }
 
 std::string OneFlowWith(absl::string_view lines) {

@@ -103,7 +103,7 @@ TEST(AppendChoice, ARecreatedTopicLacksAllOfTheOldOne) {
 TEST(AppendChoice, AnotherClusterNeedsARange) {
   AppendScene scene({0, 0});
   scene.cluster_id = "west";
-  EXPECT_THAT(scene.Choose(), HasSubstr("it is not known which records"));
+  EXPECT_THAT(scene.Choose(), HasSubstr("cannot determine which records"));
   EXPECT_EQ(scene.Choose({.from_offset = 5}), "[5,20)");
 }
 
