@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 namespace slipstream {
@@ -71,6 +72,20 @@ TEST_F(LinkWidthTest, ASenderGetsFourTimesTheConnections) {
   EXPECT_EQ(After(std::chrono::minutes(5)), 64u);
   EXPECT_EQ(LinkWidth::SendingConnectionsMax(3), 32u);
   EXPECT_EQ(LinkWidth::SendingConnectionsMax(100), 4u);
+}
+
+TEST_F(LinkWidthTest, ConnectionsThatStillOpenDoNotPauseTheWidening) {
+  std::deque<size_t> widths(4, 1);  // a connection carries its first bytes after four steps
+  for (int step = 0; step < 40; ++step) {
+    widths.push_back(width_.Decide({.round_trip = round_trip_,
+                                    .partitions = partitions_,
+                                    .bytes = 1'000'000 * widths.front(),
+                                    .waited = LinkWidth::kStepPause * static_cast<int64_t>(widths.front()),
+                                    .is_sending = true},
+                                   now_ += LinkWidth::kStepPause));
+    widths.pop_front();
+  }
+  EXPECT_EQ(width_.connections(), 64u);
 }
 
 TEST_F(LinkWidthTest, AThinLinkIsNotSplitUntilRequestsTimeOut) {

@@ -18,6 +18,8 @@ constexpr int64_t kNetworkBytesMin = 8 << 20;
 // A connection takes what it carries in two round trips and 400 ms. The batches after those need two more.
 constexpr std::chrono::milliseconds kNetworkTimeMin{400};
 constexpr int kNetworkRoundTrips = 4;
+// Partitions on slow connections hold more than their share. Without this reserve the other connections would run dry.
+constexpr int kNetworkReserveFactor = 2;
 
 // Returns the most that one broker gets, if the brokers share `bytes`.
 int64_t LargestPart(std::span<const BudgetNeed> needs, int64_t BudgetNeed::*need, int64_t bytes) {
@@ -69,11 +71,10 @@ BudgetNeed BrokerBudget::Need(TimePoint now) {
   const auto confirmed_in = [this](std::chrono::duration<double> time) {
     return static_cast<int64_t>(confirmed_bytes_ * (time / MeasuredTime()));
   };
-  return {
-      .queue_bytes = std::max(confirmed_in(kBrokerQueueTime) + static_cast<int64_t>(start_bytes_), kQueueBytesMin),
-      .network_bytes =
-          is_far() ? std::max(confirmed_in(kNetworkTimeMin + kNetworkRoundTrips * round_trip_), kNetworkBytesMin) : 0,
-      .used_bytes = used_bytes_};
+  const auto network_time = kNetworkReserveFactor * (kNetworkTimeMin + kNetworkRoundTrips * round_trip_);
+  return {.queue_bytes = std::max(confirmed_in(kBrokerQueueTime) + static_cast<int64_t>(start_bytes_), kQueueBytesMin),
+          .network_bytes = is_far() ? std::max(confirmed_in(network_time), kNetworkBytesMin) : 0,
+          .used_bytes = used_bytes_};
 }
 
 std::chrono::nanoseconds BrokerBudget::Delay(TimePoint now) const {

@@ -223,8 +223,10 @@ int32_t TargetRoom::WantedBytes(const Share& share) const {
   const Account* const account = share.account_;
   if (account == nullptr || !(account->budget.is_far() || account->is_late)) return 0;
   const int64_t partitions = std::ssize(account->fetched) + std::ssize(account->paused);
-  return static_cast<int32_t>(std::clamp<int64_t>(account->budget_bytes / std::max<int64_t>(partitions, 1),
-                                                  kResponsePartBytesMin, std::numeric_limits<int32_t>::max()));
+  const int64_t share_bytes = account->budget_bytes / std::max<int64_t>(partitions, 1);
+  // With half of its share in each response, a far partition gets more before it has sent the last.
+  const int64_t bytes = account->budget.is_far() ? share_bytes / 2 : share_bytes;
+  return static_cast<int32_t>(std::clamp<int64_t>(bytes, kResponsePartBytesMin, std::numeric_limits<int32_t>::max()));
 }
 
 bool TargetRoom::HasShortTurns(const Share& share) const {

@@ -22,8 +22,8 @@ TEST(BrokerBudget, FollowsRateAndRoundTrip) {
                          {200, 0, 400, 0},
                          {0, 80, 2, 8},
                          {1, 100, 2, 8},
-                         {100, 100, 200, 80},
-                         {10, 400, 20, 20}}) {
+                         {100, 100, 200, 160},
+                         {10, 400, 20, 40}}) {
     SCOPED_TRACE(testing::Message() << row.rate << " MB/s, " << row.round_trip_ms << " ms");
     BrokerBudget budget(48 * kMegabyte);
     BrokerBudget::TimePoint now{std::chrono::hours(1)};
