@@ -6,9 +6,9 @@
 //   3. Write the staged batches together. If the segment is full, roll (RollFor) and stage the remaining batches.
 //   4. Advance the log end offset and the producer state (FinishWrite). Only now can the batches be read.
 //
-// Steps 2 to 4 have two paths. AppendNow is the fast path: a plain call that writes to the page cache, or returns
+// Steps 2 to 4 have three paths. AppendNow is the fast path: a plain call that writes to the page cache, or returns
 // nullopt if it would have to wait. The caller then falls back to the coroutine Append, which can wait and roll.
-// A leader that writes to many logs at once takes the same steps through StagedAppend.
+// StagedAppend is the third path, for a leader that writes to many logs at once.
 //
 // An append does not make records durable; Flush does. Ids such as LOG-63 name rules in log/RULES.md.
 #include <absl/strings/str_cat.h>

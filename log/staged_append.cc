@@ -8,7 +8,7 @@
 namespace slipstream {
 
 std::optional<StagedAppend> StagedAppend::Begin(PartitionLog& log, std::span<std::byte> batch, LeaderEpoch epoch) {
-  HeldTurn turn = log.files_turn_.TakeIfFree();
+  AppendTurn::Held turn = log.files_turn_.TakeIfFree();
   if (turn == nullptr || !log.IsReadyForAppend()) return std::nullopt;
 
   Segment& segment = log.active();
@@ -21,14 +21,14 @@ std::optional<StagedAppend> StagedAppend::Begin(PartitionLog& log, std::span<std
   StagedAppend append(log, std::move(turn), *std::move(file), batch);
   if (log.StageBatch(RecordBatchView(batch)).ok()) return append;
 
-  // AppendAsLeader removes the leader epoch and stages it again.
+  // Staging has failed. The caller falls back to AppendAsLeader, which removes the noted leader epoch and tries again.
   segment.Unstage();
   log.epochs_ahead_ = std::exchange(log.epochs_staged_, false);
   append.End();
   return std::nullopt;
 }
 
-StagedAppend::StagedAppend(PartitionLog& log, HeldTurn turn, std::shared_ptr<File> file, ByteSpan batch)
+StagedAppend::StagedAppend(PartitionLog& log, AppendTurn::Held turn, std::shared_ptr<File> file, ByteSpan batch)
     : log_(log), turn_(std::move(turn)), file_(std::move(file)), batch_(batch) {}
 
 StagedAppend::~StagedAppend() {

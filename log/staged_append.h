@@ -1,8 +1,8 @@
 // A leader's append whose write is left to the caller. One coroutine can then write to many logs, with one
 // IoQueue::WriteAll. Used on the log's thread, and holds the log's files_turn() until it has ended.
 //
-// Call Begin, write write(), and call Finish. If Finish fails, call Undo. An append that is destroyed earlier fails the
-// log, because it is unknown what was written.
+// Call Begin, pass write() to IoQueue::WriteAll, then call Finish. If Finish fails, call Undo. An append that is
+// destroyed earlier fails the log, because it is unknown what was written.
 #pragma once
 
 #include <absl/status/status.h>
@@ -37,11 +37,11 @@ class StagedAppend {
   asio::awaitable<absl::Status> Undo(IoQueue& queue, absl::Status failed);
 
  private:
-  StagedAppend(PartitionLog& log, HeldTurn turn, std::shared_ptr<File> file, ByteSpan batch);
+  StagedAppend(PartitionLog& log, AppendTurn::Held turn, std::shared_ptr<File> file, ByteSpan batch);
   void End();
 
   PartitionLog& log_;
-  HeldTurn turn_;  // nullptr once it has ended
+  AppendTurn::Held turn_;  // nullptr once it has ended
   std::shared_ptr<File> file_;
   ByteSpan batch_;
 };

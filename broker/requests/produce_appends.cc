@@ -72,7 +72,7 @@ struct ProduceHandler::Appends::StagedBatches {
   static constexpr size_t kUsualCount = 16;
   struct Batch {
     BatchWrite& write;
-    HeldTurn turn;  // the partition's append_turn
+    AppendTurn::Held turn;  // the partition's append_turn
     StagedAppend append;
   };
 
@@ -199,17 +199,22 @@ asio::awaitable<void> ProduceHandler::Appends::WriteStaged(std::shared_ptr<Stage
   for (const StagedBatches::Batch& batch : staged->batches) writes.push_back(batch.append.write());
   co_await staged->writer.WriteAll(writes);
 
-  for (size_t i = 0; i < writes.size(); ++i) {
-    StagedBatches::Batch& batch = staged->batches[i];
-    absl::Status appended = batch.append.Finish(staged->writer, writes[i].result);
-    if (appended.ok()) {
-      OnAppended(batch.write, batch.append.base_offset());
-    } else {
-      appended = co_await batch.append.Undo(staged->writer, appended);
-      OnAppended(batch.write, appended);
-    }
+  for (size_t i = 0; i < writes.size(); ++i)
+    writes[i].result = staged->batches[i].append.Finish(staged->writer, writes[i].result);
+
+  const auto end = [this](StagedBatches::Batch& batch, const absl::StatusOr<Offset>& appended) {
+    OnAppended(batch.write, appended);
     batch.turn.reset();
     EndAppend(batch.write);
+  };
+  for (size_t i = 0; i < writes.size(); ++i)
+    if (writes[i].result.ok()) end(staged->batches[i], staged->batches[i].append.base_offset());
+
+  // Failed appends come last, because undoing one may wait for the disk.
+  for (size_t i = 0; i < writes.size(); ++i) {
+    if (writes[i].result.ok()) continue;
+    const absl::Status failed = co_await staged->batches[i].append.Undo(staged->writer, writes[i].result);
+    end(staged->batches[i], failed);
   }
 }
 

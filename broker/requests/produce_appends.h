@@ -35,6 +35,7 @@ class ProduceHandler::Appends {
   // These return false if the batch needs a task of its own.
   bool AppendOrStage(BatchWrite& write);
   bool Stage(BatchWrite& write);
+
   asio::awaitable<void> WriteStaged(std::shared_ptr<StagedBatches> staged);
   void Spawn(asio::awaitable<void> task);
   bool WouldTimeOut(LogDirKey log_dir) const;

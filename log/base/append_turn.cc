@@ -15,13 +15,11 @@ asio::awaitable<void> AppendTurn::Take() {
   co_await called.async_wait(kAwait);
 }
 
-HeldTurn AppendTurn::TakeIfFree() {
+AppendTurn::Held AppendTurn::TakeIfFree() {
   if (!is_free()) return nullptr;
   --free_;
-  return HeldTurn(this);
+  return Held(this);
 }
-
-void ReleaseTurn::operator()(AppendTurn* turn) const { turn->Release(); }
 
 // The turn goes straight to the one who waits longest: it never becomes free, so that no newcomer slips in between.
 void AppendTurn::Release() {

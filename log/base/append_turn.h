@@ -12,23 +12,20 @@
 
 namespace slipstream {
 
-class AppendTurn;
-
-struct ReleaseTurn {
-  void operator()(AppendTurn* turn) const;
-};
-// A turn that was taken. It is released when this is reset or destroyed.
-using HeldTurn = std::unique_ptr<AppendTurn, ReleaseTurn>;
-
 class AppendTurn {
  public:
+  struct Releaser {
+    void operator()(AppendTurn* turn) const { turn->Release(); }
+  };
+  using Held = std::unique_ptr<AppendTurn, Releaser>;  // a turn that is released when this is reset or destroyed
+
   AppendTurn() = default;
   explicit AppendTurn(int at_once) : free_(at_once) {}  // for work of which several may run
 
   // Waits until all earlier callers have called Release. The caller must call Release after its append.
   asio::awaitable<void> Take();
   void Release();
-  HeldTurn TakeIfFree();                      // nullptr: Take would wait
+  Held TakeIfFree();                          // nullptr: Take would wait
   bool is_free() const { return free_ > 0; }  // Take would not wait
 
  private:

@@ -2,6 +2,7 @@
 
 #include <absl/container/inlined_vector.h>
 
+#include <exception>
 #include <utility>
 
 #include "log/base/async_event.h"
@@ -33,35 +34,47 @@ asio::awaitable<absl::Status> LogWriter::WriteInRound(FileWrite write) {
 
 // The first caller of a round takes it to the writer.
 asio::awaitable<void> LogWriter::WriteAll(std::span<FileWrite> writes) {
-  const bool is_first = open_ == nullptr;
-  if (is_first) open_ = std::make_shared<Round>(co_await asio::this_coro::executor);
-  const std::shared_ptr<Round> round = open_;
+  std::shared_ptr<Round> round = open_;
+  const bool is_first = round == nullptr;
+  if (is_first) round = std::make_shared<Round>(co_await asio::this_coro::executor);
   size_t place = round->writes.size();
   round->writes.insert(round->writes.end(), writes.begin(), writes.end());
 
   if (is_first) {
-    co_await RunRound(*round);
+    co_await RunRound(round);
   } else {
     co_await round->ended.Wait();
   }
   for (FileWrite& write : writes) write.result = std::move(round->writes[place++].result);
 }
 
-asio::awaitable<void> LogWriter::RunRound(Round& round) {
-  co_await LetOthersRun();
-  open_ = nullptr;
-  if (closed_rounds_++ == 0) last_progress_ = std::chrono::steady_clock::now();
-
-  const auto write_all = [&writes = round.writes] {
+asio::awaitable<void> LogWriter::RunRound(std::shared_ptr<Round> round) {
+  const auto write_all = [&writes = round->writes] {
     for (FileWrite& write : writes) write.result = write.file->WriteAt(write.bytes, write.at);
     return absl::OkStatus();
   };
-  const absl::Status ran = co_await OnDiskThread(write_all, writer_);
-  for (FileWrite& write : round.writes) write.result.Update(ran);
 
-  --closed_rounds_;
-  last_progress_ = std::chrono::steady_clock::now();
-  round.ended.NotifyAll();
+  open_ = round;
+  std::exception_ptr thrown;
+  try {
+    co_await LetOthersRun();
+    open_ = nullptr;
+    if (closed_rounds_++ == 0) last_progress_ = std::chrono::steady_clock::now();
+    (void)co_await OnDiskThread(write_all, writer_);
+  } catch (...) {
+    // The other callers must not wait for ever. A status without a message needs no memory.
+    thrown = std::current_exception();
+    for (FileWrite& write : round->writes) write.result = absl::ResourceExhaustedError("");
+  }
+
+  if (open_ == round) {
+    open_ = nullptr;
+  } else {
+    --closed_rounds_;
+    last_progress_ = std::chrono::steady_clock::now();
+  }
+  round->ended.NotifyAll();
+  if (thrown) std::rethrow_exception(thrown);
 }
 
 std::chrono::nanoseconds LogWriter::TimeWithoutProgress() const {

@@ -40,7 +40,7 @@ class LogWriter final : public IoQueue {
 
   LogWriter(size_t write_now_bytes_max, IoQueue* shared);
   asio::awaitable<absl::Status> WriteInRound(FileWrite write);
-  asio::awaitable<void> RunRound(Round& round);
+  asio::awaitable<void> RunRound(std::shared_ptr<Round> round);
 
   IoQueue* const shared_;        // nullptr: disk_threads_ do its work
   std::shared_ptr<Round> open_;  // takes more writes; nullptr: the next write begins a round

@@ -108,7 +108,9 @@ class Segment {
   absl::Status WriteStagedNow(IoQueue& queue, ByteSpan run);
   // True when a write of `bytes` goes through the page cache and is too small to be worth queueing.
   bool WritesNow(const IoQueue& queue, size_t bytes) const;
-  bool WritesToPageCache() const;  // the caller may then write the staged batches to LogFile() itself
+  // Returns true if appends use the page cache. The caller may then write the staged batches to LogFile() itself, and
+  // must call FinishWrite.
+  bool WritesToPageCache() const;
   // Ends a write of the staged batches, whose result is `written`, and returns that result.
   absl::Status FinishWrite(const absl::Status& written);
 

@@ -33,4 +33,4 @@ class ClaimsTest(ProgramTest):
         run = self.mirror("--topic", "own,merged", "--follow-deletes", ".*")
         self.assertEqual(self.target.offset("own", 0, EARLIEST), 10)
         self.assertEqual(list(self.target.read("merged", 0).values()), ["foreign", *numbered("merged", 0, range(15)).values()])
-        self.assertIn("may be somebody else's", run.stderr)
+        self.assertIn("this mirror may not have written", run.stderr)

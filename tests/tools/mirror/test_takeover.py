@@ -160,7 +160,7 @@ class TakeoverTest(TwoLeadersTestCase):
         for topic in cases:
             self.source.delete_records(topic, 0, self.source.offset(topic, 0))
         purge = ("--follow-deletes", ",".join(cases))
-        self.assertIn("may be somebody else's", self.mirror(*purge).stderr)
+        self.assertIn("this mirror may not have written", self.mirror(*purge).stderr)
         self.assertEqual([self.records(topic)[0] for topic in cases], [("x", "x1")] * 3)
 
         self.mirror("--confirm-direction", ",".join(cases))

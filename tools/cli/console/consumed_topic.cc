@@ -135,7 +135,7 @@ absl::Status ConsumedTopic::TakeTopic(const std::vector<TopicEvent>& events) {
     return absl::NotFoundError(absl::StrCat("there is no topic ", config_.topic));
   if (is_missing && !source_.is_settled())
     return absl::UnavailableError(
-        absl::StrCat("topic ", config_.topic, " has an unexpected topic id; asking another broker"));
+        absl::StrCat("topic ", config_.topic, " is missing from a broker's metadata; asking another broker"));
   if (is_missing)
     return absl::UnavailableError(
         absl::StrCat("topic ", config_.topic, " is currently missing from the cluster's metadata"));

@@ -18,7 +18,8 @@ constexpr int64_t kNetworkBytesMin = 8 << 20;
 // A connection takes what it carries in two round trips and 400 ms. The batches after those need two more.
 constexpr std::chrono::milliseconds kNetworkTimeMin{400};
 constexpr int kNetworkRoundTrips = 4;
-// Partitions on slow connections hold more than their share. Without this reserve the other connections would run dry.
+// Doubles that time. Partitions on slow connections hold more than their share, and the other connections would
+// otherwise have nothing to send.
 constexpr int kNetworkReserveFactor = 2;
 
 // Returns the most that one broker gets, if the brokers share `bytes`.

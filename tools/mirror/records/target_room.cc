@@ -224,7 +224,7 @@ int32_t TargetRoom::WantedBytes(const Share& share) const {
   if (account == nullptr || !(account->budget.is_far() || account->is_late)) return 0;
   const int64_t partitions = std::ssize(account->fetched) + std::ssize(account->paused);
   const int64_t share_bytes = account->budget_bytes / std::max<int64_t>(partitions, 1);
-  // With half of its share in each response, a far partition gets more before it has sent the last.
+  // A far partition fetches half of its share at a time, so the next records arrive while the previous ones are sent.
   const int64_t bytes = account->budget.is_far() ? share_bytes / 2 : share_bytes;
   return static_cast<int32_t>(std::clamp<int64_t>(bytes, kResponsePartBytesMin, std::numeric_limits<int32_t>::max()));
 }

@@ -215,7 +215,8 @@ asio::awaitable<absl::Status> CopyDirections::Prove(std::string from, std::strin
       co_return absl::UnavailableError(absl::StrCat("the target does not show topic ", to));
     if (copy.note && copy.note->is_merged && !copy.is_confirmed)
       co_return absl::FailedPreconditionError(
-          "the topic has older records that may be somebody else's; if they may be deleted, start once with "
+          "the target topic has older records that this mirror may not have written; to let it delete those too, start "
+          "once with "
           "--confirm-direction TOPIC");
     if (Counts(copy)) co_return absl::OkStatus();
     if (copy.opposite)

@@ -491,8 +491,9 @@ class GateGatherer final : public AuditedCopy {
       if (absl::IsNotFound(source.status()) && !was_copied && !literal.contains(name)) continue;  // it is B's own
       TopicFacts& topic = AddTopic(name);
       topic.was_copied = was_copied;
-      topic.source = source.ok() ? absl::UnavailableError("the topic is missing from the source's list of topics")
-                                 : source.status();
+      topic.source = source.ok()
+                         ? absl::UnavailableError("the source has the topic, but did not list it; it may be new")
+                         : source.status();
     }
     for (const std::string& name : excluded_) AddTopic(name).excuse = NameExclusionOf(name);
   }

@@ -157,6 +157,13 @@ TEST_F(TargetRoomTest, OnlyALateBrokersTurnsAreShort) {
   EXPECT_TRUE(room_->HasShortTurns(partitions_[1]));
 }
 
+TEST_F(TargetRoomTest, AFarPartitionFetchesHalfOfItsShareAtATime) {
+  Begin({{1'000'000, std::chrono::milliseconds(500)}}, 8);
+  Run(5'000);
+  constexpr int64_t kNetworkBudget = kRoomMemory * 5 / 8;
+  EXPECT_EQ(room_->WantedBytes(partitions_[0]), kNetworkBudget / 8 / 2);
+}
+
 TEST_F(TargetRoomTest, TellingItsEndDoesNotCostAPartitionItsTurn) {
   Begin({{100'000}, {1'000}}, 20);
   for (int second = 0; second < 60; ++second) {
