@@ -19,6 +19,7 @@ class ServingThreadIo final : public FileIo {
   bool is_cached = true;               // false: each read needs the disk
   std::atomic<bool> may_write = true;  // into the page cache, as the broker of one log dir does
   mutable std::atomic<int> stalled_calls = 0;
+  std::filesystem::path full_directory;  // writes to its files fail. Set it while no write runs
 
   // Makes other threads wait in each call for a file of `log_dir`. Empty: lets them go on.
   void Stall(const std::filesystem::path& log_dir) {
@@ -63,6 +64,7 @@ class ServingThreadIo final : public FileIo {
     }
     absl::Status WriteAt(ByteSpan bytes, FilePosition at) override {
       if (!io_.may_write) io_.Check("WriteAt", path());
+      if (path().parent_path() == io_.full_directory) return absl::ResourceExhaustedError("the test's disk is full");
       return WrappedFile::WriteAt(bytes, at);
     }
     absl::Status Cache(FilePosition at, uint64_t bytes) override {

@@ -194,6 +194,30 @@ TEST(ServingThreadTest, WithTwoLogDirsARequestKeepsEachPartitionsOrder) {
   for (const int32_t number : {0, 1, 2}) EXPECT_EQ(b.Hosted(number).log.segment_count(), 2u);
 }
 
+TEST(ServingThreadTest, WithTwoLogDirsAFailedWriteRefusesOnlyItsBatch) {
+  constexpr int32_t kPartitions = 6;
+  ServingBroker b;
+  b.RestartWithTwoLogDirs();
+  b.Create("t", kPartitions);
+  const std::vector<std::byte> batch = b.Keyed();
+  ProduceRequest request{.acks = -1, .timeout_ms = 60'000, .topic_data = {{.name = "t"}}};
+  for (int32_t number = 0; number < kPartitions; ++number) {
+    b.Produce({{number, batch}}, {0});
+    PartitionProduceData& data = request.topic_data[0].partition_data.emplace_back();
+    data.index = number;
+    data.records.bytes = batch;
+  }
+
+  b.files.full_directory = b.broker->logs().log_dir({"t", 2}) / "t-2";
+  b.files.is_armed = false;  // the failed write's bytes are truncated on this thread
+  const ProduceResponse response = b.Call(request, 9);
+  for (const PartitionProduceResponse& written : response.responses.at(0).partition_responses)
+    EXPECT_EQ(written.error_code, written.index == 2 ? KafkaError::kKafkaStorageError : KafkaError::kNone);
+
+  b.files.full_directory.clear();
+  b.Produce({{0, batch}, {2, batch}, {4, batch}, {5, batch}}, {2, 1, 2, 2});
+}
+
 TEST(ServingThreadTest, EachServedApiIsSent) {
   const std::tuple<MetadataRequest, OffsetForLeaderEpochRequest, DescribeProducersRequest, InitProducerIdRequest,
                    DescribeClusterRequest, DescribeTopicPartitionsRequest, ListConfigResourcesRequest,
