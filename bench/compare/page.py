@@ -6,7 +6,7 @@ If the page then has tables of another commit, other flags or another machine, e
 
 Each run is a command of scripts/compare. Its whole output stays in build/compare/results, as RUN.md. If a run fails, its output is
 RUN.part, the page gets the sections that this output completes, the other runs continue, and the exit code is 1.
-Without the build, the runs that are not optional take about 50 minutes on two cores.
+Without the build, all runs take about 70 minutes on two cores.
 """
 
 import argparse
@@ -165,8 +165,8 @@ def write_sections(page: pathlib.Path, origin: str, run: str, results: Results) 
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.epilog = "runs:\n" + "\n".join(f"  {name:13}{'(optional) ' * run.is_optional}{run.command}" for name, run in RUNS.items())
-    parser.add_argument("runs", nargs="*", metavar="RUN", help="measure only these (default: all that are not optional)")
+    parser.epilog = "runs:\n" + "\n".join(f"  {name:13}{run.command}" for name, run in RUNS.items())
+    parser.add_argument("runs", nargs="*", metavar="RUN", help="measure only these (default: all)")
     parser.add_argument("--resume", action="store_true",
                         help="write the sections of a run from its saved output, if that has the same command, commit, flags and machine")
     parser.add_argument("--build-only", action="store_true", help="build and fetch what the runs need, and measure nothing")
@@ -183,7 +183,7 @@ def main(options: argparse.Namespace) -> None:
         raise SystemExit(f"scripts/compare page: no run '{unknown[0]}'; there are {', '.join(RUNS)}")
     for name in ("origin", *SECTIONS):
         read_section(PAGE.read_text(), name)  # fails before the measurement if the page lacks one
-    wanted = options.runs or [name for name, run in RUNS.items() if not run.is_optional]
+    wanted = options.runs or list(RUNS)
     origin, variables = prepare(options, wanted)
     if options.build_only:
         return

@@ -18,7 +18,6 @@ from bench.compare.warm_mirror_maker import MIRROR_MAKER, TUNING
 class Run(NamedTuple):
     command: str  # after scripts/compare, with a shell's quoting
     trial_flags: str  # are added for --trial
-    is_optional: bool = False  # it is measured only if it is named
 
 
 def only(*cases: str) -> str:
@@ -34,16 +33,15 @@ RUNS = {
     "catch-up": Run("follow --brief --gb 2 --rounds 3", "--gb 0.1 --rounds 1"),
     "mirror": Run("mirror --gb 0.8 --single-gb 0.6 --unjoined-gb 0.8 --rounds 3 --link-dir /dev/shm", "--rounds 1"),
     "far": Run("far --brief --rounds 3", "--mb 300 --rounds 1 --warm-up 1 --seconds 1"),
-    "idle": Run("idle --seconds 3 --windows 3", "--idle 20 --seconds 1 --warm-up 1 --kafka-warm-up 1", is_optional=True),
-    "codecs": Run("codecs --only zstd-kafka --only lz4-kafka --rounds 3", "--mb 60 --rounds 1", is_optional=True),
-    "tls": Run("tls --only sasl-ssl --rounds 3", "--mb 300 --rounds 1", is_optional=True),
-    "steady": Run("large --only steady --rounds 3", "--scale 0.05 --rounds 1", is_optional=True),
-    "partitions": Run("large --only growth --scale 0.4", "--scale 0.02 --idle-seconds 1", is_optional=True),
-    "backup": Run("backup --brief --gb 1.5 --rounds 3", "--gb 0.05 --rounds 1", is_optional=True),
+    "idle": Run("idle --seconds 3 --windows 3", "--idle 20 --seconds 1 --warm-up 1 --kafka-warm-up 1"),
+    "codecs": Run("codecs --only zstd-kafka --only lz4-kafka --rounds 3", "--mb 60 --rounds 1"),
+    "tls": Run("tls --only sasl-ssl --rounds 3", "--mb 300 --rounds 1"),
+    "partitions": Run("large --only growth --scale 0.4", "--scale 0.02 --idle-seconds 1"),
+    "backup": Run("backup --brief --gb 1.5 --rounds 3", "--gb 0.05 --rounds 1"),
 }
 FOLLOW, BACKUP = "slipstream follow", "slipstream backup"
-COPIERS = {FOLLOW: "`follow`", BACKUP: "`backup`", MIRROR: "`mirror`", LINK: "link", FRANZ_GO: "franz-go", MIRROR_MAKER: "MirrorMaker 2",
-           REPLICATION: "Kafka's replication", "none": "none"}
+COPIERS = {FOLLOW: "`follow`", MIRROR: "`mirror`", LINK: "link", FRANZ_GO: "franz-go", MIRROR_MAKER: "MirrorMaker 2",
+           REPLICATION: "Kafka's replication"}
 BROKERS = {"lead": "`lead`", "join": "`join`", "kafka": "Kafka"}
 LOADED_BROKERS = ("lead", "kafka")  # in the run "replication"
 PEERS = (FRANZ_GO, MIRROR_MAKER)
@@ -167,18 +165,6 @@ def idle(results: Results) -> str:
                    sorted(rows, key=lambda row: int(row[1])))
 
 
-def steady(results: Results) -> str:
-    def delays(name: str) -> list[str]:
-        has_target = name in (MIRROR, LINK, *PEERS)
-        return [", ".join(results.cells([f"{kind}, median", f"{kind}, p99"], name)) if has_target else "-" for kind in ("busy", "quiet")]
-
-    rows = [[COPIERS[name], *results.cells(["source broker", "copier itself", "target broker"], name), *delays(name)]
-            for name in ("none", FOLLOW, BACKUP, MIRROR, LINK, *PEERS)]
-    return section("steady", "one of 2,000 partitions gets 200 records/s. CPU time covers 3 seconds; median of 3 consecutive windows.\n"
-                   "Latencies are in ms. They cover all 9 seconds for the busy partition, and 50 records for the quiet partitions.",
-                   ["copier", "source, % CPU", "copier, % CPU", "target, % CPU", "busy: median, p99", "quiet: median, p99"], rows)
-
-
 def partitions(results: Results) -> str:
     names = {"mirror": "mirror", "verify --complete": "the audit, verify --complete", "backup": "backup", "restore --target": "restore --target"}
     rows = [[f"`{label}`", *results.cells(["seconds", "CPU-seconds", PEAK], name)] for label, name in names.items()]
@@ -232,7 +218,6 @@ SECTIONS = {
     "idle": Section("idle", idle),
     "codecs": Section("codecs", codecs),
     "tls": Section("tls", tls),
-    "steady": Section("steady", steady),
     "partitions": Section("partitions", partitions),
     "backups": Section("backup", backups),
 }
