@@ -364,8 +364,8 @@ Setting& AddExcludeProperty(PropertyTable& table, std::string& patterns) {
 Setting& AddAcceptKeysProperty(PropertyTable& table, std::string& patterns) {
   return table
       .AddText("accept.keys",
-               "turn off, for these compacted topics, the warning that tombstones may have expired before they were "
-               "copied, so that deleted keys may remain in the copy",
+               "compacted topics for which to silence the warning about missed tombstones (the copy may still have "
+               "deleted keys)",
                patterns)
       .RepeatedFlag("--accept-keys")
       .Holds(ValueKind::kTopics)

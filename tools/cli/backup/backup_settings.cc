@@ -61,8 +61,8 @@ void AddBackupGapProperty(PropertyTable& table, bool& accepts_gaps) {
   };
   table
       .Add("gap.policy",
-           "continue: with --until, exit with code 0 instead of 5 if the source deleted records before they were "
-           "backed up. With or without this setting, the backup continues after the lost records",
+           "if the source deleted records before they were backed up, a run with --until exits with code 5; set this "
+           "to continue to exit with code 0. The backup skips the lost records in either case",
            set, [&accepts_gaps] { return accepts_gaps ? "continue" : ""; })
       .Accepts("continue")
       .Flag("--on-gap");

@@ -177,9 +177,10 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
                   "exit if no record arrives for this many milliseconds; -1: no limit")
       ->default_str("-1");
   command
-      .add_option("--on-gap", flags.on_gap,
-                  "what to do if records were deleted before they were read; stop: exit with code 5; continue: skip "
-                  "the lost records (default). Passing --on-gap continue also skips damaged parts of a backup")
+      .add_option(
+          "--on-gap", flags.on_gap,
+          "what to do if records were deleted before they were read; stop: exit with code 5; continue: skip "
+          "the lost records (default). Damaged parts of a backup are skipped only if you pass continue explicitly")
       ->transform(OneOf({"stop", "continue"}));
   AddAcceptGapsFlag(command, [&flags] { flags.on_gap = "continue"; });
   AddTextFlag(command, "--isolation-level", flags.isolation_level,

@@ -243,7 +243,8 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
       command.get_option("--log-dir")->description("check the disk of this log dir; may be repeated");
   const std::vector<CLI::Option*> of_mirror = AddPlanFlags(command, flags.mirror);
   AddListFlag(command, "--property", options.properties,
-              "a setting of `follow` as KEY=VALUE; with --target, a client setting (target.KEY=VALUE for the target)");
+              "a setting to check, as KEY=VALUE; with --target, a client setting for the source, or target.KEY=VALUE "
+              "for the target");
   AddSettingFlags(command, table, options.given, {"--topic"});
   command.get_option("--topic")->description("regular expression for topics to check (default: all)");
   CLI::Option* const config = AddTextFlag(

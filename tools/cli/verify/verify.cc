@@ -184,9 +184,9 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
       ->check(NotEmpty());
   AddExcludeFlag(command, flags.options.exclude);
   command
-      .add_option(
-          "--max-lag", flags.options.lag_max,
-          "exit with code 4 if the copy or the original lags by more than this many offsets (default: no limit)")
+      .add_option("--max-lag", flags.options.lag_max,
+                  "exit with code 4 if, in any partition, one side is more than this many offsets behind the other "
+                  "(default: no limit)")
       ->check(NotNegative());
   command.add_flag("--records", flags.options.records,
                    "compare records instead of batches, ignoring offsets; needed for topics copied by `mirror` "
