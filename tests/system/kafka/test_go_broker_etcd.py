@@ -78,7 +78,7 @@ class EtcdTest(ClientsTestCase):
                 if not self.ledger.write("wide", *left[-1]):
                     break
                 left.pop()
-            self.assertNotRegex(controller.output[printed:], "is silent|is alive|resigning")
+            self.assertNotRegex(controller.output[printed:], "has sent no heartbeat|is alive|resigning")
             return not left
 
         wait_until(all_have_confirmed, lambda: f"a record in {len(left)} more partitions", 600, 0)
