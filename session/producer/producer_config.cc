@@ -14,7 +14,7 @@ constexpr int32_t kIdempotentInFlightMax = 5;  // the leader remembers this many
 absl::Status CheckIdempotence(const ProducerConfig& config) {
   const char* const who = config.transactional_id ? "transactional.id" : "enable.idempotence = true";
   if (config.transactional_id && config.enable_idempotence == false)
-    return absl::InvalidArgumentError("transactional.id cannot be used with enable.idempotence = false");
+    return absl::InvalidArgumentError("enable.idempotence = false cannot be used with a transactional.id");
   if (config.acks != -1) return absl::InvalidArgumentError(absl::StrCat("acks must be all with ", who));
   if (config.retries == 0) return absl::InvalidArgumentError(absl::StrCat("retries must be above 0 with ", who));
   if (config.max_in_flight_requests > kIdempotentInFlightMax)

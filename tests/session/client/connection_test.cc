@@ -203,7 +203,7 @@ TEST_F(ConnectionTest, ANewBrokerSaysItselfThatItIsNotTheOneMeant) {
   };
   script_ = {versions_with(KafkaError::kNone), versions_with(KafkaError::kRebootstrapRequired)};
   expected_cluster_ = "A";
-  ExpectLost(Open(), absl::StatusCode::kFailedPrecondition, "not broker 7 of cluster A any more");
+  ExpectLost(Open(), absl::StatusCode::kFailedPrecondition, "no longer belongs to broker 7 of cluster A");
   ASSERT_EQ(seen_.size(), 2u);
   EXPECT_EQ(seen_[1].version, 5);
 }
