@@ -37,8 +37,8 @@ std::string MistakeIn(const std::vector<std::string>& paths) {
 TEST(Paths, NewLogDirsDoNotGetNamesThatOnlyAMistakeGives) {
   const std::pair<const char*, const char*> cases[] = {
       {"\"/copy\"", "quotes"},     {"'/copy", "quotes"},      {"~root/copy", "'~/'"},      {"$HOME/copy", "variables"},
-      {"/x/${NAME}", "variables"}, {"C:\\copy", "backslash"}, {"/copy # ours", "comment"}, {"file:/copy", "address"},
-      {"s3://copy", "address"},    {"/x/a:/x/b", "commas"},   {"/x/a;/x/b", "commas"},     {"/x/a /x/b", "commas"},
+      {"/x/${NAME}", "variables"}, {"C:\\copy", "backslash"}, {"/copy # ours", "comment"}, {"file:/copy", "URL"},
+      {"s3://copy", "URL"},        {"/x/a:/x/b", "commas"},   {"/x/a;/x/b", "commas"},     {"/x/a /x/b", "commas"},
       {"/x/f\xFCr", "UTF-8"}};
   for (const auto& [path, words] : cases) EXPECT_THAT(MistakeIn({path}), HasSubstr(words)) << path;
   for (const char* path : {"/x/a b", "copy", "../copy", "/x/a:b", "/x/\xC3\xBC", "/x/bob's", "/x/a#b", "/x/a~"})

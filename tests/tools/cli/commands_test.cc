@@ -113,7 +113,7 @@ TEST_F(UsageTest, ALeaderAdvertisesOnlyWhereClientsCanConnect) {
   ExpectUsageError(error_of({"--listen", two, "--advertise", "a:1"}), {"--advertise", "each of the 2"});
   ExpectUsageError(error_of({"--listen", two, "--advertise", "B://b:1,A://a:1"}), {"--advertise", "same order"});
   ExpectUsageError(error_of({"--listen", two, "--property", "listener.security.protocol.map=B:SASL_SSL"}),
-                   {"B://", "everybody"});
+                   {"B://", "without authentication"});
   ExpectUsageError(error_of({"--advertise", ""}), {"--advertise", "empty"});
   ExpectUsageError(error_of({"--listen", "localhost:0"}), {"--listen", "localhost:0", "IP address"});
 }
