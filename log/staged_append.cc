@@ -16,13 +16,13 @@ std::optional<StagedAppend> StagedAppend::Begin(PartitionLog& log, std::span<std
   absl::StatusOr<std::shared_ptr<File>> file = segment.LogFile();
   if (!file.ok() || !log.StampBatches(batch, epoch).ok()) return std::nullopt;
   if (!log.CheckAtEnd(batch, Crcs::kChecked, /*good_bytes=*/nullptr).ok()) return std::nullopt;
-  if (!segment.Fits(RecordBatchView(batch))) return std::nullopt;
 
   StagedAppend append(log, std::move(turn), *std::move(file), batch);
-  if (log.StageBatch(RecordBatchView(batch)).ok()) return append;
+  const absl::StatusOr<std::optional<Offset>> end = log.StageAll(batch);
+  if (end.ok() && end->has_value()) return append;
 
-  // Staging has failed. The caller falls back to AppendAsLeader, which removes the noted leader epoch and tries again.
-  segment.Unstage();
+  // The batch needs a new segment, or staging has failed. The caller falls back to AppendAsLeader, which removes a
+  // noted leader epoch and tries again.
   log.epochs_ahead_ = std::exchange(log.epochs_staged_, false);
   append.End();
   return std::nullopt;
