@@ -223,7 +223,8 @@ void BatchIntake::OnOutOfRange(ImportedPartition& partition, Offset log_start) {
   ImportPosition& position = partition.position;
   const Offset asked = partition.cursor.offset();
   if (log_start == asked)
-    return Fail(partition, absl::UnavailableError("the leader refuses to send records from its log start offset on"));
+    return Fail(partition,
+                absl::UnavailableError("the leader rejects a fetch at its own log start offset as out of range"));
   if (log_start < asked && partition.step != Step::kNew)
     return OnReplaced(partition, absl::StrCat("its log ends before offset ", position.offset.value));
   if (partition.step == Step::kComparing) return EndComparing(partition, Sameness::kUnproved);
