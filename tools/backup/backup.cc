@@ -109,7 +109,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_)));
   source_tasks_.Spawn(parts_->source.Run());
   source_tasks_.Spawn(ReportGroups());
-  source_tasks_.Spawn(parts_->restore_points.Run([this] { watch_sleep_.Interrupt(); }));
+  source_tasks_.Spawn(parts_->restore_points.Run(until_caught_up, [this] { watch_sleep_.Interrupt(); }));
   result = co_await Watch();
 
   if (!parts_->uploader.failure().ok()) abort_ = true;

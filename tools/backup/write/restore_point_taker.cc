@@ -44,10 +44,11 @@ RestorePointTaker::RestorePointTaker(TaskGroup& owner, const BackupConfig& confi
   source.BeforeDeletion([this](const SourceTopics::DeletedTopics& deleted) { SealLastMarks(deleted); });
 }
 
-asio::awaitable<void> RestorePointTaker::Run(std::function<void()> on_asked) {
+asio::awaitable<void> RestorePointTaker::Run(bool until_caught_up, std::function<void()> on_asked) {
   CopyCompactedAgain(/*is_start=*/true);
   while (!owner_.cancelled()) {
-    if (!wants_restore_point_) co_await sleep_.For(UntilNextRestorePoint(TimeOf(store_), config_.interval));
+    if (!wants_restore_point_)
+      co_await sleep_.For(until_caught_up ? config_.interval : UntilNextRestorePoint(TimeOf(store_), config_.interval));
     is_asking_ = true;
     co_await AskWithRetries();
     is_asking_ = false;

@@ -27,7 +27,8 @@ class RestorePointTaker {
                     const Catalog& catalog);
 
   // Asks the source for restore points until the owner is cancelled. Calls `on_asked` after each.
-  asio::awaitable<void> Run(std::function<void()> on_asked);
+  // `until_caught_up`: intervals count from the last restore point, so a short run stores one at any time of day.
+  asio::awaitable<void> Run(bool until_caught_up, std::function<void()> on_asked);
   // Takes the next restore point now.
   void TakeSoon();
   // Seals the restore points that are complete. Call it often while is_busy().
