@@ -60,6 +60,15 @@ class BackupCommandsTest(LeaderBackupTestCase):
                 for partition in range(7):
                     self.assertTrue(read_log(self.restored / f"wide-{partition}") == read_log(self.home / "generated" / f"wide-{partition}"))
 
+    def test_a_short_run_stores_one_restore_point_although_an_interval_ends_in_it(self):
+        self.leader.terminate()
+        self.use_leader("generated", "--generate", "slow:1:4MB")
+        # A running backup takes a restore point one second before each multiple of its interval. This one has one in 2.5 s.
+        end_ms = int(time.time() * 1000) + 2500
+        interval_ms = next(each for each in range(3_600_000, 86_400_000) if end_ms % each < 100)
+        self.back_up("--interval", f"{interval_ms}ms", "--throttle", "1MB/s")
+        self.assertEqual(len(self.lines(self.check(EXIT_DONE, "backup", "list", self.location, "--format", "json"), "moment")), 1)
+
     def test_a_part_can_be_restored(self):
         self.leader.terminate()
         self.use_leader("generated", "--generate", "wide:3:100KB", "--generate", "other:1:1KB")
