@@ -54,6 +54,8 @@ void RefuseArgument(std::string message) {
   throw Failure{SLIPSTREAM_INVALID_ARGUMENT, static_cast<int32_t>(KafkaError::kInvalidRequest), std::move(message)};
 }
 
+void RefuseNull(const char* name) { RefuseArgument(absl::StrCat(name, " is NULL")); }
+
 // With this error code a client looks for another leader.
 void RefuseClosed() {
   throw Failure{SLIPSTREAM_CLOSED, static_cast<int32_t>(KafkaError::kNotLeaderOrFollower), "the handle is closed"};

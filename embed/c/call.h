@@ -26,6 +26,7 @@ struct Failure {
   std::string message;
 };
 [[noreturn]] void RefuseArgument(std::string message);
+[[noreturn]] void RefuseNull(const char* name);
 [[noreturn]] void RefuseClosed();
 [[noreturn]] void RefuseChildOfFork();
 // These throw a Failure unless the status is OK.
@@ -54,7 +55,7 @@ slipstream_code Call(slipstream_error* error, const Work& work) {
 // `name`: of the parameter or field, for messages.
 template <class T>
 T& Need(T* pointer, const char* name) {
-  if (pointer == nullptr) RefuseArgument(std::string(name) + " is NULL");
+  if (pointer == nullptr) RefuseNull(name);
   return *pointer;
 }
 // Clears a result, so that it is NULL or 0 after a failure.
