@@ -296,19 +296,19 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const mirror = app.add_subcommand("mirror", "copy topics of a cluster to another cluster");
   AddMirrorFlags(*mirror, chosen.mirror);
   mirror->footer(kMirrorExamples + MirrorSettingsHelp());
-  const CLI::App& promote =
-      AddCommand<PromoteFlags>(*mirror, chosen,
-                               {"promote", "end a --mode link copy, and make the topics writable on the target",
-                                kPromoteExamples, AddPromoteFlags, RunPromote, kAlways});
-  const CLI::App& translate =
-      AddCommand<TranslateFlags>(*mirror, chosen,
-                                 {"translate", "convert source offsets stored outside Kafka to target offsets",
-                                  kTranslateExamples, AddTranslateFlags, RunTranslate, kAlways});
-  mirror->callback([&chosen, mirror, &promote, &translate] {
-    if (promote.parsed()) CheckFlagsBefore(promote, *mirror, {"--dry-run", "--topic", "--exclude"}, chosen.warnings);
-    if (translate.parsed())
+  const CLI::App* const promote =
+      &AddCommand<PromoteFlags>(*mirror, chosen,
+                                {"promote", "end a --mode link copy, and make the topics writable on the target",
+                                 kPromoteExamples, AddPromoteFlags, RunPromote, kAlways});
+  const CLI::App* const translate =
+      &AddCommand<TranslateFlags>(*mirror, chosen,
+                                  {"translate", "convert source offsets stored outside Kafka to target offsets",
+                                   kTranslateExamples, AddTranslateFlags, RunTranslate, kAlways});
+  mirror->callback([&chosen, mirror, promote, translate] {
+    if (promote->parsed()) CheckFlagsBefore(*promote, *mirror, {"--dry-run", "--topic", "--exclude"}, chosen.warnings);
+    if (translate->parsed())
       CheckFlagsBefore(
-          translate, *mirror,
+          *translate, *mirror,
           {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config", "--property"},
           chosen.warnings);
     if (mirror->get_subcommands().empty())

@@ -103,8 +103,8 @@ TEST_F(ProduceRoomTest, OnlyARequestThatIsReadKeepsOthersWaiting) {
 TEST_F(ProduceRoomTest, AWaitIsReportedOnceAMinute) {
   ASSERT_TRUE(first_.Take(40, now_));
   ASSERT_FALSE(second_.Take(40, now_));
-  for (const int seconds : {0, 1, 2, 60, 61})
-    EXPECT_EQ(second_.ShouldReportWait(now_ + std::chrono::seconds(seconds)), seconds % 60 == 1) << seconds;
+  for (const int waited : {0, 1, 2, 60, 61})
+    EXPECT_EQ(second_.ShouldReportWait(now_ + std::chrono::seconds(waited)), waited % 60 == 1) << waited;
 }
 
 TEST_F(ProduceRoomTest, AllRequestsOfACrowdFinishWithinTheRoom) {
