@@ -20,7 +20,8 @@
 namespace slipstream {
 namespace {
 
-// Writes through the page cache and drops the pages once written (Linux 6.14). Missing in Debian 12's headers.
+// Writes through the page cache and drops the pages once written, which saves the CPU time of filling fresh pages.
+// Needs Linux 6.14, and a file system that offers it. Missing in Debian 12's headers.
 constexpr int kRwfDontCache = 0x80;
 constexpr size_t kWriteBytesMax = 1 << 30;  // one request; the kernel itself stops at 2 GiB
 
