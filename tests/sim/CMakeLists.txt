@@ -25,8 +25,9 @@ slipstream_simulator_program(slipstream-sim main.cc "slipstream_sim_cluster;slip
 file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*_test.cc)
 slipstream_test_program(sim 10 OPTIMIZED SOURCES ${tests} LIBRARIES slipstream_sim_cluster)
 
-# The mirrors' simulator replaces the system's clocks, so it has programs of its own.
-slipstream_simulator(sim_mirror ${CMAKE_CURRENT_SOURCE_DIR}/mirror slipstream_mirror slipstream_broker)
+# What the simulators of mirrors and links share. It replaces the system's clocks, so they have programs of their own.
+slipstream_simulator(sim_kafka ${CMAKE_CURRENT_SOURCE_DIR}/kafka slipstream_sim)
+slipstream_simulator(sim_mirror ${CMAKE_CURRENT_SOURCE_DIR}/mirror slipstream_sim_kafka slipstream_mirror slipstream_broker)
 slipstream_simulator_program(slipstream-mirror-sim mirror/main.cc slipstream_sim_mirror)
 slipstream_test_program(sim_mirror 5 OPTIMIZED SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/mirror/simulation_test.cc LIBRARIES slipstream_sim_mirror)
 
@@ -57,8 +58,7 @@ slipstream_seeds(sim_mirror_failover_seeds 10 100 slipstream-mirror-sim --failov
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
 
-# The link's simulator uses the same virtual clocks, so it has its own program too.
-slipstream_simulator(sim_link ${CMAKE_CURRENT_SOURCE_DIR}/link slipstream_sim slipstream_sim_mirror slipstream_link)
+slipstream_simulator(sim_link ${CMAKE_CURRENT_SOURCE_DIR}/link slipstream_sim_kafka slipstream_link)
 slipstream_simulator_program(slipstream-link-sim link/main.cc slipstream_sim_link)
 slipstream_cxx_test(sim_link_scenes 1 slipstream-link-sim --scenes)
 slipstream_seeds(sim_link_seeds 5 100 slipstream-link-sim)

@@ -16,8 +16,8 @@
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/offset_commit.h"
 #include "tests/sim/link/model_controller.h"
-#include "tests/sim/link/network.h"
 #include "tests/sim/link/replica_log.h"
+#include "tests/sim/link/transit.h"
 #include "tests/sim/trace.h"
 
 namespace slipstream::link_sim {

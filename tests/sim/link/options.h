@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tests/sim/link/network.h"
+#include "tests/sim/link/transit.h"
 
 namespace slipstream::link_sim {
 

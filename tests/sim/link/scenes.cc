@@ -11,8 +11,8 @@
 
 #include "log/base/clock.h"
 #include "log/base/status.h"
+#include "tests/sim/kafka/virtual_time.h"
 #include "tests/sim/link/model_cluster.h"
-#include "tests/sim/mirror/virtual_time.h"
 #include "tools/kraft/cluster_image.h"
 #include "tools/kraft/metadata_log.h"
 
@@ -391,7 +391,8 @@ std::vector<std::string> PlayScenesWithModel() {
   asio::io_context io(1);
   Random random(1);
   sim::Trace trace(SystemClock(), /*echo=*/false);
-  SimNetwork network(io, random, NetworkFaults());
+  LinkTransit transit(io, random, NetworkFaults());
+  SimNetwork network(io, transit);
   World world{io, random, trace, network};
   ModelCluster cluster(world, "target", kSceneSessionTimeout, Ms(0));
   ClientConfig client;

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "log/base/clock.h"
+#include "tests/sim/kafka/virtual_time.h"
 #include "tests/sim/link/faults.h"
-#include "tests/sim/mirror/virtual_time.h"
 
 namespace slipstream::link_sim {
 namespace {
@@ -34,7 +34,8 @@ class Simulation {
         time_(seed),
         random_(seed),
         trace_(SystemClock(), echo),
-        network_(io_, random_, options.network),
+        transit_(io_, random_, options.network),
+        network_(io_, transit_),
         world_{io_, random_, trace_, network_},
         source_(world_, "source", kSourceSession, Ms(0)),
         target_(world_, "target", options.target.session_timeout, options.target.follower_pause_max) {
@@ -289,6 +290,7 @@ class Simulation {
   Random random_;
   asio::io_context io_{1};
   sim::Trace trace_;
+  LinkTransit transit_;
   SimNetwork network_;
   World world_;
   ModelCluster source_, target_;

@@ -75,7 +75,7 @@ class FailoverSimulation {
     WatchedLog& watched = Watched(log);
     if (!watched.moved_at) return;
     watched.late.push_back(offsets);
-    const TimePoint sent_at = world_.network().request_sent_at();
+    const TimePoint sent_at = world_.network().arrival().sent_at;
     const bool has_raced = sent_at - watched.asked_at < kPromisedOutage;
     if (sent_at <= *watched.moved_at || has_raced) return;
     const auto after = std::chrono::duration_cast<std::chrono::milliseconds>(sent_at - *watched.moved_at);
@@ -87,17 +87,17 @@ class FailoverSimulation {
     MirrorConfig config = world_.BasicConfig();
     config.copy_settings = false;
     if (options_.has_common_end) config.start_at = {{.name = "", .place = StartPlace::kCommonEnd}};
-    world_.network().EndFaults();
+    world_.network().SetFaults(false);
     process_ = &world_.Start(std::move(config), &world_.machines().front());
     co_await CheckCalmCopying();
 
-    world_.network().BeginFaults();
+    world_.network().SetFaults(true);
     for (int32_t left = options_.outages_before; left >= 0 && !has_failed(); --left) {
       co_await world_.Sleep(world_.random().WaitUpTo(kCalmCopying));
       co_await RunOutage(/*fails_over=*/left == 0);
     }
     co_await world_.Sleep(world_.random().WaitUpTo(kCalmCopying));
-    world_.network().EndFaults();
+    world_.network().SetFaults(false);
     are_producers_done_ = true;
     co_await producers_.WaitForAll();
     co_await world_.clients().End();
@@ -133,8 +133,8 @@ class FailoverSimulation {
   void Apply(const Outage& outage) {
     world_.trace().Tell("reach of the source ", static_cast<int>(outage.source), ", of the target ",
                         static_cast<int>(outage.target), outage.is_frozen ? ", the mirror is frozen" : "");
-    world_.network().SetReach(world_.source(), outage.source);
-    world_.network().SetReach(world_.target(), outage.target);
+    world_.source().host().SetReach(outage.source);
+    world_.target().host().SetReach(outage.target);
     world_.machines().front().is_frozen = outage.is_frozen;
   }
 

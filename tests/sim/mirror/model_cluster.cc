@@ -9,6 +9,7 @@
 #include "session/wire/messages/join_group.h"
 #include "session/wire/messages/leave_group.h"
 #include "session/wire/messages/sync_group.h"
+#include "tests/sim/mirror/model_coordinator.h"
 
 namespace slipstream::mirror_sim {
 namespace {
@@ -23,15 +24,39 @@ void Offer(ApiVersionsResponse& response) {
 
 }  // namespace
 
-ModelCluster::ModelCluster(std::string name, int32_t partitions, Age age, bool is_compacted, Events events)
-    : name_(std::move(name)),
-      endpoint_{name_, 9092},
+ModelCluster::ModelCluster(Surroundings around, std::string name, Age age, Events events)
+    : around_(around),
+      host_(around.network.AddHost()),
+      name_(std::move(name)),
+      endpoint_{name_, kafka_sim::kPort},
       age_(age),
       events_(std::move(events)),
-      logs_(static_cast<size_t>(partitions)),
-      partitions_max_(partitions) {
-  if (is_compacted) defaults_ = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "0"}};
-  AddTopic(kTopic, partitions, {});
+      logs_(static_cast<size_t>(around.options.partitions)),
+      partitions_max_(around.options.partitions) {
+  if (around.options.has_tombstones()) defaults_ = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "0"}};
+  AddTopic(kTopic, partitions_max_, {});
+  host_.Listen(name_, *this);
+}
+
+asio::awaitable<absl::Status> ModelCluster::Handle(RequestHeader header, std::span<std::byte> body, WaitingClient&,
+                                                   ServerResponse& response) {
+  const kafka_sim::Pipe& pipe = *around_.network.arrival().pipe;
+  const MirrorOptions& options = around_.options;
+  std::optional<std::vector<std::byte>> frame;
+  if (coordinator_ != nullptr) frame = co_await coordinator_->Answer(header, body);
+
+  Tier tier = Tier::kLocal;
+  if (around_.network.has_faults() && options.withheld.part > 0)
+    tier = around_.random.Chance(options.withheld) ? Tier::kRemoteAndWithheld : Tier::kRemote;
+  for (kafka_sim::Ms waited{0}; !frame; waited += options.look_for_records_every) {
+    tier_ = tier;
+    frame = Answer(header, body, waited);
+    if (frame) break;
+    if (pipe.is_closed) co_return absl::CancelledError("the client has left");
+    co_await kafka_sim::Sleep(around_.io, options.look_for_records_every);
+  }
+  response.frame.bytes = *std::move(frame);
+  co_return absl::OkStatus();
 }
 
 template <class Request>
@@ -43,31 +68,28 @@ std::vector<std::byte> ModelCluster::AnswerTo(const RequestHeader& header, ByteS
   return Join(EncodeResponse(response, header.version, header.correlation_id));
 }
 
-std::optional<std::vector<std::byte>> ModelCluster::Answer(ByteSpan frame, std::chrono::milliseconds waited) {
-  ByteCursor cursor(frame);
-  const absl::StatusOr<RequestHeader> header = DecodeRequestHeader(cursor);
-  SLIP_CHECK(header.ok());
-  const ByteSpan body = frame.subspan(frame.size() - cursor.remaining());
-  switch (header->api_key) {
-    case ApiKey::kApiVersions: return AnswerTo<ApiVersionsRequest>(*header, body);
-    case ApiKey::kMetadata: return AnswerTo<MetadataRequest>(*header, body);
-    case ApiKey::kDescribeConfigs: return AnswerTo<DescribeConfigsRequest>(*header, body);
-    case ApiKey::kIncrementalAlterConfigs: return AnswerTo<IncrementalAlterConfigsRequest>(*header, body);
-    case ApiKey::kCreateTopics: return AnswerTo<CreateTopicsRequest>(*header, body);
-    case ApiKey::kCreatePartitions: return AnswerTo<CreatePartitionsRequest>(*header, body);
-    case ApiKey::kProduce: return AnswerTo<ProduceRequest>(*header, body);
-    case ApiKey::kListOffsets: return AnswerTo<ListOffsetsRequest>(*header, body);
-    case ApiKey::kOffsetForLeaderEpoch: return AnswerTo<OffsetForLeaderEpochRequest>(*header, body);
-    case ApiKey::kInitProducerId: return AnswerTo<InitProducerIdRequest>(*header, body);
-    case ApiKey::kFindCoordinator: return AnswerTo<FindCoordinatorRequest>(*header, body);
-    case ApiKey::kListGroups: return AnswerTo<ListGroupsRequest>(*header, body);
-    case ApiKey::kOffsetFetch: return AnswerTo<OffsetFetchRequest>(*header, body);
-    case ApiKey::kOffsetCommit: return AnswerTo<OffsetCommitRequest>(*header, body);
+std::optional<std::vector<std::byte>> ModelCluster::Answer(const RequestHeader& header, ByteSpan body,
+                                                           kafka_sim::Ms waited) {
+  switch (header.api_key) {
+    case ApiKey::kApiVersions: return AnswerTo<ApiVersionsRequest>(header, body);
+    case ApiKey::kMetadata: return AnswerTo<MetadataRequest>(header, body);
+    case ApiKey::kDescribeConfigs: return AnswerTo<DescribeConfigsRequest>(header, body);
+    case ApiKey::kIncrementalAlterConfigs: return AnswerTo<IncrementalAlterConfigsRequest>(header, body);
+    case ApiKey::kCreateTopics: return AnswerTo<CreateTopicsRequest>(header, body);
+    case ApiKey::kCreatePartitions: return AnswerTo<CreatePartitionsRequest>(header, body);
+    case ApiKey::kProduce: return AnswerTo<ProduceRequest>(header, body);
+    case ApiKey::kListOffsets: return AnswerTo<ListOffsetsRequest>(header, body);
+    case ApiKey::kOffsetForLeaderEpoch: return AnswerTo<OffsetForLeaderEpochRequest>(header, body);
+    case ApiKey::kInitProducerId: return AnswerTo<InitProducerIdRequest>(header, body);
+    case ApiKey::kFindCoordinator: return AnswerTo<FindCoordinatorRequest>(header, body);
+    case ApiKey::kListGroups: return AnswerTo<ListGroupsRequest>(header, body);
+    case ApiKey::kOffsetFetch: return AnswerTo<OffsetFetchRequest>(header, body);
+    case ApiKey::kOffsetCommit: return AnswerTo<OffsetCommitRequest>(header, body);
     case ApiKey::kFetch: break;
     default: SLIP_CHECK(false);  // the model lacks a request that the mirror sends
   }
   FetchRequest request;
-  SLIP_CHECK(DecodeRequestBody(body, header->version, request).ok());
+  SLIP_CHECK(DecodeRequestBody(body, header.version, request).ok());
   FetchResponse response;
   fetched_.clear();
   Fill(request, response);
@@ -77,7 +99,7 @@ std::optional<std::vector<std::byte>> ModelCluster::Answer(ByteSpan frame, std::
     });
   });
   if (!has_something && request.min_bytes > 0 && waited.count() < request.max_wait_ms) return std::nullopt;
-  return Join(EncodeResponse(response, header->version, header->correlation_id));
+  return Join(EncodeResponse(response, header.version, header.correlation_id));
 }
 
 void ModelCluster::Fill(const ApiVersionsRequest&, ApiVersionsResponse& response) {

@@ -33,10 +33,13 @@
 #include "session/wire/messages/offset_fetch.h"
 #include "session/wire/messages/offset_for_leader_epoch.h"
 #include "session/wire/messages/produce.h"
+#include "tests/sim/kafka/network.h"
 #include "tests/sim/mirror/model_log.h"
 #include "tests/sim/mirror/options.h"
 
 namespace slipstream::mirror_sim {
+
+using kafka_sim::SimNetwork;
 
 inline constexpr char kTopic[] = "orders";
 
@@ -56,8 +59,16 @@ struct ModelTopic {
 
 class ModelCoordinator;
 
-class ModelCluster {
+class ModelCluster final : private RequestHandler {
  public:
+  // All of it outlives the cluster.
+  struct Surroundings {
+    asio::io_context& io;
+    Random& random;
+    SimNetwork& network;
+    const MirrorOptions& options;
+  };
+
   // What is reported as it happens.
   struct Events {
     std::function<void(int32_t partition, ByteSpan batch, const ModelLog::Appended& appended)> on_produced;
@@ -66,10 +77,11 @@ class ModelCluster {
     std::function<void(int32_t partition)> on_end_asked = nullptr;
   };
 
-  // It has the topic kTopic. `is_compacted`: it shows cleanup.policy=compact; else it shows no settings.
-  ModelCluster(std::string name, int32_t partitions, Age age, bool is_compacted, Events events);
+  // It has the topic kTopic. If there are tombstones it shows cleanup.policy=compact; else it shows no settings.
+  ModelCluster(Surroundings around, std::string name, Age age, Events events);
 
   const Endpoint& endpoint() const { return endpoint_; }
+  SimNetwork::Host& host() { return host_; }
   std::vector<ModelLog>& logs() { return logs_; }
   std::map<int32_t, GroupOffset>& offsets(const std::string& group) { return groups_[group]; }
   void DeleteGroup(const std::string& group) { groups_.erase(group); }
@@ -90,17 +102,15 @@ class ModelCluster {
 
   // Lets groups have members. `coordinator` outlives all requests.
   void set_coordinator(ModelCoordinator& coordinator) { coordinator_ = &coordinator; }
-  ModelCoordinator* coordinator() const { return coordinator_; }
-
-  // Where the records are for the next request.
-  enum class Tier { kLocal, kRemote, kRemoteAndWithheld };
-  void set_tier(Tier tier) { tier_ = tier; }
-
-  // Returns the whole frame of the response; nullopt: it is a fetch that finds no records, and has waited for less than
-  // it may. `request`: without its size.
-  std::optional<std::vector<std::byte>> Answer(ByteSpan request, std::chrono::milliseconds waited);
 
  private:
+  enum class Tier { kLocal, kRemote, kRemoteAndWithheld };  // where the records are for a request
+
+  asio::awaitable<absl::Status> Handle(RequestHeader header, std::span<std::byte> body, WaitingClient& client,
+                                       ServerResponse& response) override;
+  // Returns the whole frame of the response; nullopt: it is a fetch that finds no records, and has waited for less than
+  // it may.
+  std::optional<std::vector<std::byte>> Answer(const RequestHeader& header, ByteSpan body, kafka_sim::Ms waited);
   template <class Request>
   std::vector<std::byte> AnswerTo(const RequestHeader& header, ByteSpan body);
 
@@ -123,6 +133,8 @@ class ModelCluster {
   std::string NameOf(const std::string& name, const Uuid& id) const;
   ModelLog* FindLog(const std::string& topic, int32_t partition);  // nullptr: it does not exist now
 
+  const Surroundings around_;
+  SimNetwork::Host& host_;
   const std::string name_;
   const Endpoint endpoint_;
   const Age age_;

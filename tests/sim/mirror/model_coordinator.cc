@@ -32,27 +32,24 @@ ModelCoordinator::ModelCoordinator(sim::Trace& trace, std::chrono::milliseconds 
   groups_.SetTimeouts({.initial_rebalance_delay = first_rebalance_delay});
 }
 
-asio::awaitable<std::optional<std::vector<std::byte>>> ModelCoordinator::Answer(ByteSpan request) {
-  ByteCursor cursor(request);
-  const absl::StatusOr<RequestHeader> header = DecodeRequestHeader(cursor);
-  SLIP_CHECK(header.ok());
-  const ByteSpan body = request.subspan(request.size() - cursor.remaining());
+asio::awaitable<std::optional<std::vector<std::byte>>> ModelCoordinator::Answer(const RequestHeader& header,
+                                                                                ByteSpan body) {
   WaitingClient& client = *this;
   std::optional<std::vector<std::byte>> frame;
-  if (header->api_key == ApiKey::kJoinGroup) {
-    MemberCall<JoinGroupRequest> call(*header, body);
-    co_await groups_.Handle(call.request, *header, client, call.response);
+  if (header.api_key == ApiKey::kJoinGroup) {
+    MemberCall<JoinGroupRequest> call(header, body);
+    co_await groups_.Handle(call.request, header, client, call.response);
     frame = call.Respond(trace_);
-  } else if (header->api_key == ApiKey::kSyncGroup) {
-    MemberCall<SyncGroupRequest> call(*header, body);
+  } else if (header.api_key == ApiKey::kSyncGroup) {
+    MemberCall<SyncGroupRequest> call(header, body);
     co_await groups_.Handle(call.request, client, call.response);
     frame = call.Respond(trace_);
-  } else if (header->api_key == ApiKey::kHeartbeat) {
-    MemberCall<HeartbeatRequest> call(*header, body);
+  } else if (header.api_key == ApiKey::kHeartbeat) {
+    MemberCall<HeartbeatRequest> call(header, body);
     groups_.Handle(call.request, call.response);
     frame = call.Respond(trace_);
-  } else if (header->api_key == ApiKey::kLeaveGroup) {
-    MemberCall<LeaveGroupRequest> call(*header, body);
+  } else if (header.api_key == ApiKey::kLeaveGroup) {
+    MemberCall<LeaveGroupRequest> call(header, body);
     groups_.Handle(call.request, call.response);
     frame = call.Respond(trace_);
   }

@@ -15,8 +15,8 @@ class ModelCoordinator final : private WaitingClient {
  public:
   ModelCoordinator(sim::Trace& trace, std::chrono::milliseconds first_rebalance_delay);  // `trace` outlives this
 
-  // Returns the whole frame of the response; nullopt: it is no request of a member. `request`: without its size.
-  asio::awaitable<std::optional<std::vector<std::byte>>> Answer(ByteSpan request);
+  // Returns the whole frame of the response; nullopt: it is no request of a member.
+  asio::awaitable<std::optional<std::vector<std::byte>>> Answer(const RequestHeader& header, ByteSpan body);
 
  private:
   // As in Kafka, a member stays in a rebalance when its connection closes.

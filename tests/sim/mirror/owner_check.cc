@@ -46,8 +46,8 @@ void OwnerCheck::Look() {
 
 bool OwnerCheck::IsFromFormerOwner(int32_t log) const {
   const Owned& owned = logs_.at(static_cast<size_t>(log));
-  return owned.owner != nullptr &&
-         (world_.network().requester() != &owned.owner->client || world_.network().request_sent_at() < owned.since);
+  return owned.owner != nullptr && (world_.network().arrival().client != &owned.owner->client ||
+                                    world_.network().arrival().sent_at < owned.since);
 }
 
 std::string OwnerCheck::FindUnsettled() const {

@@ -40,7 +40,7 @@ class RewindSimulation {
 
   // A mirror's own offset that others have replaced.
   struct Replaced {
-    const SimNetwork::Client* writer = nullptr;
+    const SimNetwork::Host* writer = nullptr;
     Offset offset;
     std::chrono::milliseconds at{0};
   };
@@ -51,7 +51,7 @@ class RewindSimulation {
     bool goes_back = false;  // from the target to the source
     Offset read_max{0};
     Offset copy;
-    const SimNetwork::Client* writer = nullptr;  // the mirror whose own `copy` is
+    const SimNetwork::Host* writer = nullptr;  // the mirror whose own `copy` is
     Replaced replaced;
     std::optional<std::chrono::milliseconds> others_wrote_at;
     int64_t rewinds = 0, lowerings = 0;
@@ -163,9 +163,9 @@ class RewindSimulation {
 
   void OnCommitted(CopiedOffset& offset, Offset at) {
     const Offset before = std::exchange(offset.copy, at);
-    const bool is_late = world_.network().is_request_late();
-    const SimNetwork::Client* const mirror = world_.network().requester();
-    const SimNetwork::Client* const writer = std::exchange(offset.writer, mirror);
+    const bool is_late = world_.network().arrival().is_late;
+    const SimNetwork::Host* const mirror = world_.network().arrival().client;
+    const SimNetwork::Host* const writer = std::exchange(offset.writer, mirror);
     const auto race = options_.has_lossy_network() ? kLossyCommitRace : kCommitRace;
     const bool may_have_raced = offset.others_wrote_at && world_.now() - *offset.others_wrote_at < race;
     if (is_late) offset.others_wrote_at = world_.now();
@@ -242,7 +242,7 @@ class RewindSimulation {
     while (options_.opposite == Opposite::kOfOtherProcess && world_.source().offsets(kOriginsGroup).empty())
       co_await world_.Sleep(kLookForEnd);
     const Process* const last = co_await RunMirrors();
-    world_.network().EndFaults();
+    world_.network().SetFaults(false);
     co_await world_.clients().End();
     co_await people_.WaitForAll();
     if (world_.trace().violation()) co_return;

@@ -135,7 +135,7 @@ class SharingSimulation {
       topics_.ChangeOne();
     }
     co_await faults_.WaitForAll();
-    world_.network().EndFaults();
+    world_.network().SetFaults(false);
     world_.trace().Tell("the faults end");
     if (options_.restart_together) {
       co_await StopAll();

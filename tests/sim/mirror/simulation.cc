@@ -34,10 +34,10 @@ class Simulation {
       Process& process = Start(options_.has_tombstones() && world_.random().Chance(options_.repairs));
       const auto stop_at = std::min(world_.PlanFaults(process), options_.faults_last);
       while (world_.now() < stop_at && process.is_alive()) co_await world_.Sleep(kLookForEnd);
-      if (!process.client.is_killed()) co_await world_.StopCleanly(process);
+      if (!process.client.is_dead()) co_await world_.StopCleanly(process);
       co_await world_.Sleep(world_.random().WaitUpTo(options_.away_max));
     }
-    world_.network().EndFaults();
+    world_.network().SetFaults(false);
     co_await world_.clients().End();
     if (!world_.trace().violation()) co_await CheckTheEnd();
   }

@@ -3,8 +3,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/steady_timer.hpp>
-
 #include <algorithm>
 #include <utility>
 
@@ -32,10 +30,12 @@ World::World(uint64_t seed, const MirrorOptions& options, bool echo)
       time_(seed),
       random_(seed),
       trace_(SystemClock(), echo),
-      source_("source", options.partitions, options.source_age, options.has_tombstones(), SourceEvents()),
-      target_("target", options.partitions, Age::kNew, options.has_tombstones(), TargetEvents()),
-      network_(io_, random_, options_, {&source_, &target_}),
+      transit_(io_, random_, options_),
+      network_(io_, transit_),
+      source_({io_, random_, network_, options_}, "source", options.source_age, SourceEvents()),
+      target_({io_, random_, network_, options_}, "target", Age::kNew, TargetEvents()),
       tasks_(io_) {
+  network_.SetFaults(true);
   if (options.topics > 0)
     for (ModelCluster* const cluster : {&source_, &target_}) cluster->LetTopicsChange(options.topics);
   for (int32_t log = 0; log < options.partitions; ++log)
@@ -122,7 +122,7 @@ ModelCluster::Events World::TargetEvents() {
 }
 
 bool World::IsRequestLate(int32_t log) const {
-  return network_.is_request_late() || (observers_.is_from_former_owner && observers_.is_from_former_owner(log));
+  return network_.arrival().is_late || (observers_.is_from_former_owner && observers_.is_from_former_owner(log));
 }
 
 // A request may reach the leader after its connection has closed, or another mirror has got the partition. If the
@@ -188,6 +188,7 @@ Process& World::Start(MirrorConfig config, Machine* machine) {
   Process& process = processes_.emplace_back(network_);
   process.number = processes_.size();
   process.client.on_request = [this, &process] {
+    if (process.client.is_dead()) return;
     if (observers_.on_request) observers_.on_request();
     if (process.requests_left > 0 && --process.requests_left == 0) Kill(process);
   };
@@ -212,7 +213,7 @@ asio::awaitable<void> World::RunOne(Process& process) {
   const absl::Status result = co_await process.mirror->Run(false);
   trace_.Tell("mirror ", process.number, " ends: ", result.ToString());
   process.has_ended = true;
-  if (!result.ok() && !process.client.is_killed()) trace_.Report("RUNS", std::string(result.message()));
+  if (!result.ok() && !process.client.is_dead()) trace_.Report("RUNS", std::string(result.message()));
 }
 
 std::chrono::milliseconds World::PlanFaults(Process& process) {
@@ -229,10 +230,7 @@ void World::Kill(Process& process) {
   process.mirror->Stop();  // frees its memory; nobody hears of it
 }
 
-asio::awaitable<void> World::Sleep(std::chrono::milliseconds duration) {
-  asio::steady_timer timer(io_, duration);
-  (void)co_await timer.async_wait(kAwait);
-}
+asio::awaitable<void> World::Sleep(std::chrono::milliseconds duration) { return kafka_sim::Sleep(io_, duration); }
 
 // A mirror of several speaks only for its share. A log has its first records before the source shows it.
 asio::awaitable<void> World::CheckLossOften(Process& process) {

@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/kafka/virtual_time.h"
 #include "tests/sim/mirror/copy_check.h"
 #include "tests/sim/mirror/model_cluster.h"
-#include "tests/sim/mirror/network.h"
 #include "tests/sim/mirror/simulation.h"
 #include "tests/sim/mirror/source_clients.h"
-#include "tests/sim/mirror/virtual_time.h"
+#include "tests/sim/mirror/transit.h"
 #include "tools/mirror/mirror.h"
 
 namespace slipstream::mirror_sim {
@@ -28,12 +28,12 @@ inline constexpr std::chrono::minutes kCopyMax{3};  // until the target has all,
 
 // A mirror, from its start to its end or death. Its clients end later, since what has left them may still arrive.
 struct Process {
-  explicit Process(SimNetwork& network) : client(network) {}
+  explicit Process(SimNetwork& network) : client(network.AddHost()) {}
 
-  bool is_alive() const { return !has_ended && !client.is_killed(); }
+  bool is_alive() const { return !has_ended && !client.is_dead(); }
   std::string DescribePartitions() const;
 
-  SimNetwork::Client client;
+  SimNetwork::Host& client;
   std::unique_ptr<Mirror> mirror;
   size_t number = 0;
   int64_t requests_left = 0;  // until it is killed; 0: it is not
@@ -119,8 +119,9 @@ class World {
   std::list<Machine> machines_;
   sim::Trace trace_;
   std::vector<CopyCheck> checks_;
-  ModelCluster source_, target_;
+  MirrorTransit transit_;
   SimNetwork network_;
+  ModelCluster source_, target_;
   std::optional<SourceClients> clients_;
   std::list<Process> processes_;
   TaskGroup tasks_;

@@ -1,4 +1,4 @@
-#include "tests/sim/link/network.h"
+#include "tests/sim/kafka/network.h"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -10,29 +10,7 @@
 #include "log/base/bytes.h"
 #include "tests/sim/serve_frame.h"
 
-namespace slipstream::link_sim {
-
-// A connection: the bytes that are under way in both directions.
-class Pipe {
- public:
-  explicit Pipe(asio::io_context& io) : news(io.get_executor()) {}
-
-  void Close() {
-    is_closed = true;
-    news.NotifyAll();
-  }
-  // Returns the size of the first request; 0: there is none, or only its beginning.
-  size_t FirstRequestBytes() const {
-    if (requests.size() < sizeof(int32_t)) return 0;
-    const size_t bytes = sizeof(int32_t) + static_cast<size_t>(ReadBigEndian<int32_t>(requests, 0));
-    return bytes <= requests.size() ? bytes : 0;
-  }
-
-  std::vector<std::byte> requests, responses;
-  bool is_closed = false;  // both sides notice it at once
-  AsyncEvent news;
-};
-
+namespace slipstream::kafka_sim {
 namespace {
 
 std::vector<std::byte> TakeFirst(std::vector<std::byte>& bytes, size_t count) {
@@ -40,6 +18,13 @@ std::vector<std::byte> TakeFirst(std::vector<std::byte>& bytes, size_t count) {
   std::vector<std::byte> first(bytes.begin(), end);
   bytes.erase(bytes.begin(), end);
   return first;
+}
+
+// Returns the size of the first frame; 0: there is none, or only its beginning.
+size_t FirstFrameBytes(ByteSpan bytes) {
+  if (bytes.size() < sizeof(int32_t)) return 0;
+  const size_t size = sizeof(int32_t) + static_cast<size_t>(ReadBigEndian<int32_t>(bytes, 0));
+  return size <= bytes.size() ? size : 0;
 }
 
 class PipeEnd final : public ByteStream {
@@ -59,8 +44,10 @@ class PipeEnd final : public ByteStream {
     if (pipe_->is_closed || client_.is_dead()) co_return IoResult{asio::error::broken_pipe, 0};
     for (const asio::const_buffer& piece : pieces) {
       const auto* const begin = static_cast<const std::byte*>(piece.data());
-      pipe_->requests.insert(pipe_->requests.end(), begin, begin + piece.size());
+      pipe_->unfinished.insert(pipe_->unfinished.end(), begin, begin + piece.size());
     }
+    while (const size_t size = FirstFrameBytes(pipe_->unfinished))
+      pipe_->requests.push_back({TakeFirst(pipe_->unfinished, size), std::chrono::steady_clock::now()});
     pipe_->news.NotifyAll();
     co_return IoResult{boost::system::error_code(), asio::buffer_size(pieces)};
   }
@@ -80,9 +67,11 @@ asio::awaitable<void> Sleep(asio::io_context& io, Ms duration) {
 }
 
 absl::StatusOr<std::unique_ptr<ByteStream>> SimNetwork::Host::Connect(const Endpoint& broker) {
+  if (is_dead()) return absl::UnavailableError("the process is dead");
   const auto server = network_.listening_.find(broker.host);
-  if (is_dead() || server == network_.listening_.end() || server->second->is_dead())
+  if (server == network_.listening_.end() || server->second->is_dead() || server->second->reach_ == Reach::kRefused)
     return absl::UnavailableError("connection refused");
+
   auto pipe = std::make_shared<Pipe>(network_.io_);
   for (Host* const host : {this, server->second}) {
     std::erase_if(host->pipes_, [](const std::weak_ptr<Pipe>& each) { return each.expired(); });
@@ -97,39 +86,46 @@ void SimNetwork::Host::Listen(const std::string& name, RequestHandler& handler) 
   network_.listening_[name] = this;
 }
 
+void SimNetwork::Host::SetReach(Reach reach) {
+  reach_ = reach;
+  network_.reach_changed_.NotifyAll();
+}
+
 void SimNetwork::Host::Kill() {
   is_killed_ = true;
   for (const std::weak_ptr<Pipe>& each : pipes_)
     if (const std::shared_ptr<Pipe> pipe = each.lock()) pipe->Close();
 }
 
-asio::awaitable<bool> SimNetwork::Carry(Pipe& pipe) {
-  const bool is_slow = has_faults_ && random_.Chance(faults_.slow);
-  // Without a delay, endless requests could keep the clock from advancing.
-  co_await Sleep(io_, random_.Wait(Ms(1), is_slow ? faults_.slow_max : faults_.delay_max));
-  if (!has_faults_ || !random_.Chance(faults_.lost)) co_return true;
-  if (random_.Chance({1, 2})) pipe.Close();
-  co_return false;
+asio::awaitable<bool> SimNetwork::AwaitReach(const Host& server) {
+  while (server.reach_ == Reach::kSilent) co_await reach_changed_.Wait();
+  co_return server.reach_ == Reach::kOpen;
 }
 
 asio::awaitable<void> SimNetwork::Serve(std::shared_ptr<Pipe> pipe, Host& client, Host& server) {
   for (;;) {
-    while (pipe->FirstRequestBytes() == 0 && !pipe->is_closed) co_await pipe->news.Wait();
-    if (pipe->FirstRequestBytes() == 0) co_return;
-    std::vector<std::byte> request = TakeFirst(pipe->requests, pipe->FirstRequestBytes());
-    if (!co_await Carry(*pipe)) co_return;
+    while (pipe->requests.empty() && !pipe->is_closed) co_await pipe->news.Wait();
+    if (pipe->requests.empty()) co_return;
+    Pipe::Request request = std::move(pipe->requests.front());
+    pipe->requests.pop_front();
+    if (!co_await transit_.CarryRequest(*pipe, *this)) co_return;
+    if (!co_await AwaitReach(server)) co_return pipe->Close();
+
     client.on_request();
     if (server.is_dead()) co_return pipe->Close();
+    arrival_ = {.client = &client, .pipe = pipe.get(), .sent_at = request.sent_at, .is_late = pipe->is_closed};
     ++server.serving_;
-    const auto response = co_await sim::ServeFrame(*server.handler_, std::move(request), kListener);
+    const auto response = co_await sim::ServeFrame(*server.handler_, std::move(request.frame), kListener);
     --server.serving_;
+    if (!response.ok()) co_return pipe->Close();
     client.on_request();
-    if (!response.ok() || server.is_dead()) co_return pipe->Close();
-    if (pipe->is_closed) co_return;
-    if (!co_await Carry(*pipe)) co_return;
+    if (server.is_dead()) co_return pipe->Close();
+
+    if (!co_await transit_.CarryResponse(*pipe, *this)) co_return;
+    if (!co_await AwaitReach(server)) co_return pipe->Close();
     pipe->responses.insert(pipe->responses.end(), response->begin(), response->end());
     pipe->news.NotifyAll();
   }
 }
 
-}  // namespace slipstream::link_sim
+}  // namespace slipstream::kafka_sim

@@ -1,4 +1,4 @@
-#include "tests/sim/mirror/virtual_time.h"
+#include "tests/sim/kafka/virtual_time.h"
 
 #include <sys/epoll.h>
 #include <sys/random.h>
