@@ -71,8 +71,8 @@ void LinkChecks::OnCopied(const TopicPartition& name, ByteSpan batch) {
   copied_[name] = std::max(copied_[name], view.next_offset());
   if (!was_alone_.contains(name)) trace_.Report("LEADER", absl::StrCat(text, " is copied while others could lead"));
   const bool is_of_source =
-      std::ranges::any_of(source_.LogOf(kSourceBroker, name).batches, [&view](const ReplicaLog::Batch& bytes) {
-        const RecordBatchView original(bytes);
+      std::ranges::any_of(source_.LogOf(kSourceBroker, name).batches(), [&view](const ModelLog::Batch& stored) {
+        const RecordBatchView original = stored.view();
         return original.base_offset() == view.base_offset() && original.crc() == view.crc() && view.CrcValid();
       });
   if (!is_of_source && !(view.is_control() && has_begun_(name.topic)))
@@ -86,7 +86,7 @@ void LinkChecks::TakeStock(Promise& promise) const {
   if (!options_.source.has_group || promise.without_source) return;
   // After an earlier promote of a topic, its offsets at the target belong to the target's consumers.
   for (const auto& [name, offset] : source_.groups()[kReaders])
-    if (promise.Covers(name.topic) && !delivered_.contains(name)) promise.group_offsets[name] = offset.committed_offset;
+    if (promise.Covers(name.topic) && !delivered_.contains(name)) promise.group_offsets[name] = offset.offset;
 }
 
 void LinkChecks::CheckDelivered(const Promise& promise, const std::vector<std::string>& lines) {
@@ -110,7 +110,7 @@ void LinkChecks::CheckDelivered(const Promise& promise, const std::vector<std::s
       delivered_[name] = Offset{0};  // a promote that has nothing left to do need not name it again
   }
   for (const auto& [name, offset] : promise.group_offsets)
-    if (target_.groups()[kReaders][name].committed_offset < offset)
+    if (target_.groups()[kReaders][name].offset < offset)
       trace_.Report("ALL", absl::StrCat("the group lacks its offset in ", name.ToString()));
 }
 
@@ -120,12 +120,12 @@ void LinkChecks::CheckHandedOver(const TopicPartition& name, Offset end) {
   delivered_[name] = end;
   if (Has(state.replicas, kLink)) return trace_.Report("ENDS", absl::StrCat(text, " is still with the link"));
   for (const BrokerId broker : state.isr.empty() ? state.eligible : state.isr) {
-    const ReplicaLog& log = target_.LogOf(broker, name);
+    const ModelLog& log = target_.LogOf(broker, name);
     if (log.end() < end)
       trace_.Report(
           "ALL", absl::StrCat(text, " ends at ", log.end().value, " on broker ", broker.value, ", not at ", end.value));
     if (broker != state.leader) continue;
-    if (!log.OpenTransactions().empty()) trace_.Report("OPEN", absl::StrCat(text, " has an open transaction"));
+    if (!log.open_transactions().empty()) trace_.Report("OPEN", absl::StrCat(text, " has an open transaction"));
     CheckProducerIds(name, log);
   }
 }
@@ -142,12 +142,12 @@ void LinkChecks::CheckSettings(const Promise& promise, const std::string& topic,
       trace_.Report("SETTINGS", absl::StrCat("after promote, ", topic, " lacks ", setting, "=", value));
 }
 
-void LinkChecks::CheckProducerIds(const TopicPartition& name, const ReplicaLog& log) {
+void LinkChecks::CheckProducerIds(const TopicPartition& name, const ModelLog& log) {
   int64_t next = target_.controller().next_producer_id();
   for (const auto& [id, broker] : target_.brokers())
     if (!broker.producer_ids.empty()) next = std::min(next, broker.producer_ids.back());
-  for (const ReplicaLog::Batch& batch : log.batches)
-    if (const int64_t known = RecordBatchView(batch).producer_id(); known >= next)
+  for (const ModelLog::Batch& batch : log.batches())
+    if (const int64_t known = batch.view().producer_id(); known >= next)
       return trace_.Report("IDS",
                            absl::StrCat(name.ToString(), " knows producer ", known, ", and a new one gets ", next));
 }

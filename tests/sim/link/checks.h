@@ -55,7 +55,7 @@ class LinkChecks {
   std::vector<TopicPartition> SourcePartitions() const;
   void CheckHandedOver(const TopicPartition& name, Offset end);
   void CheckSettings(const Promise& promise, const std::string& topic, const std::vector<std::string>& lines);
-  void CheckProducerIds(const TopicPartition& name, const ReplicaLog& log);
+  void CheckProducerIds(const TopicPartition& name, const ModelLog& log);
   std::optional<sim::Violation> CheckReplicas(const TopicPartition& name, size_t least, size_t most) const;
 
   sim::Trace& trace_;

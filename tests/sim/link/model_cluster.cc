@@ -14,6 +14,12 @@ constexpr Ms kFollowerBackoff{200};
 constexpr int32_t kFollowerWaitMs = 1500;
 constexpr int32_t kFollowerBytes = 600;  // of a partition, so that a follower needs several fetches to catch up
 constexpr int64_t kIdsLeftOfBlock = 3;   // clients have taken the others
+constexpr std::pair<const char*, const char*> kTopicDefaults[] = {
+    {"cleanup.policy", "delete"},       {"delete.retention.ms", "86400000"},
+    {"min.insync.replicas", "1"},       {"retention.bytes", "-1"},
+    {"retention.ms", "604800000"},      {"segment.bytes", "1073741824"},
+    {"segment.ms", "604800000"},        {"unclean.leader.election.enable", "false"},
+    {"remote.storage.enable", "false"}, {"message.timestamp.type", "CreateTime"}};
 
 }  // namespace
 
@@ -21,7 +27,8 @@ ModelCluster::ModelCluster(World& world, std::string name, Ms session_timeout, M
     : world_(world),
       name_(std::move(name)),
       follower_pause_max_(follower_pause_max),
-      controller_(session_timeout),
+      state_{.cluster_id = name_, .defaults = {std::begin(kTopicDefaults), std::end(kTopicDefaults)}},
+      controller_(state_, session_timeout),
       controller_host_(world.network.AddHost()),
       tasks_(world.io) {
   controller_.on_record = [this] { WakeFetches(); };
@@ -31,9 +38,9 @@ ModelCluster::ModelCluster(World& world, std::string name, Ms session_timeout, M
 
 Endpoint ModelCluster::EndpointOf(BrokerId broker) const { return {absl::StrCat(name_, broker.value), kPort}; }
 
-const ReplicaLog& ModelCluster::LogOf(BrokerId broker, const TopicPartition& partition) const {
-  static const ReplicaLog empty;
-  const std::map<TopicPartition, ReplicaLog>& logs = brokers_.at(broker).logs;
+const ModelLog& ModelCluster::LogOf(BrokerId broker, const TopicPartition& partition) const {
+  static const ModelLog empty;
+  const std::map<TopicPartition, ModelLog>& logs = brokers_.at(broker).logs;
   return logs.contains(partition) ? logs.at(partition) : empty;
 }
 
@@ -45,7 +52,7 @@ BrokerId ModelCluster::AddBroker(const std::optional<std::string>& rack) {
 }
 
 void ModelCluster::StartBroker(BrokerId id) {
-  ModelBroker& broker = brokers_.at(id);
+  BrokerMachine& broker = brokers_.at(id);
   if (broker.is_up()) return;
   world_.trace.Tell(name_, " broker ", id.value, " starts");
   broker.host = &world_.network.AddHost();
@@ -56,7 +63,7 @@ void ModelCluster::StartBroker(BrokerId id) {
 }
 
 void ModelCluster::StopBroker(BrokerId id, bool cleanly) {
-  ModelBroker& broker = brokers_.at(id);
+  BrokerMachine& broker = brokers_.at(id);
   if (!broker.is_up()) return;
   world_.trace.Tell(name_, " broker ", id.value, cleanly ? " stops" : " is killed");
   std::exchange(broker.host, nullptr)->Kill();
@@ -69,7 +76,7 @@ void ModelCluster::StopBroker(BrokerId id, bool cleanly) {
 }
 
 void ModelCluster::SendHeartbeat(BrokerId id) {
-  ModelBroker& broker = brokers_.at(id);
+  BrokerMachine& broker = brokers_.at(id);
   if (broker.epoch < 0) {
     BrokerRegistrationRequest request;
     request.broker_id = id;
@@ -85,7 +92,7 @@ void ModelCluster::SendHeartbeat(BrokerId id) {
 }
 
 int64_t ModelCluster::TakeProducerId(BrokerId id) {
-  ModelBroker& broker = brokers_.at(id);
+  BrokerMachine& broker = brokers_.at(id);
   if (broker.producer_ids.empty()) {
     const int64_t first = controller_.Ask(AllocateProducerIdsRequest{id, broker.epoch}).producer_id_start;
     for (int64_t i = kIdsLeftOfBlock; i >= 0; --i) broker.producer_ids.push_back(first + i);
@@ -95,13 +102,13 @@ int64_t ModelCluster::TakeProducerId(BrokerId id) {
   return taken;
 }
 
-bool ModelCluster::Append(const TopicPartition& partition, ReplicaLog::Batch batch) {
+bool ModelCluster::Append(const TopicPartition& partition, std::vector<std::byte> batch) {
   const PartitionState& state = *controller_.Find(partition);
   if (!IsUp(state.leader)) return false;
-  ReplicaLog& log = brokers_.at(state.leader).logs[partition];
+  ModelLog& log = brokers_.at(state.leader).logs[partition];
   StampBaseOffset(batch, log.end());
   StampLeaderEpoch(batch, state.leader_epoch);
-  log.batches.push_back(std::move(batch));
+  log.Add(std::move(batch));
   WakeFetches();
   return true;
 }
@@ -128,8 +135,9 @@ void ModelCluster::Replicate(const TopicPartition& name) {
     if (id == state.leader || !IsUp(state.leader) || !broker.is_up() || broker.epoch < 0) continue;
     const bool is_in_isr = Has(state.isr, id);
     if (!is_in_isr && !world_.random.Chance({1, 3})) continue;
-    const ReplicaLog& led = LogOf(state.leader, name);
-    if (ReplicaLog& own = broker.logs[name]; own.end() != led.end() || own.last_epoch() != led.last_epoch()) own = led;
+    const ModelLog& led = LogOf(state.leader, name);
+    if (ModelLog& own = broker.logs[name]; own.end() != led.end() || own.last_batch_epoch() != led.last_batch_epoch())
+      own = led;
     if (!is_in_isr) AddToIsr(name, id, broker.epoch);
   }
 }
@@ -158,11 +166,11 @@ FetchRequest ModelCluster::FetchFromLink(BrokerId id) const {
     for (int32_t number = 0; number < std::ssize(topic.partitions); ++number) {
       const PartitionState& state = topic.partitions[static_cast<size_t>(number)];
       if (state.leader != kLink || !Has(state.replicas, id) || brokers_.at(id).epoch < 0) continue;
-      const ReplicaLog& log = LogOf(id, {name, number});
+      const ModelLog& log = LogOf(id, {name, number});
       fetched.partitions.push_back({.partition = number,
                                     .current_leader_epoch = state.leader_epoch,
                                     .fetch_offset = log.end(),
-                                    .last_fetched_epoch = log.last_epoch(),
+                                    .last_fetched_epoch = log.last_batch_epoch(),
                                     .log_start_offset = Offset{0},
                                     .partition_max_bytes = kFollowerBytes});
     }
@@ -181,17 +189,19 @@ bool ModelCluster::TakeFromLink(BrokerId id, const FetchRequest& request, const 
       is_clean = is_clean && data.error_code == KafkaError::kNone;
       if (data.error_code != KafkaError::kNone || controller_.Find(name)->leader_epoch != from.current_leader_epoch)
         continue;
-      ReplicaLog& log = brokers_.at(id).logs[name];
+      ModelLog& log = brokers_.at(id).logs[name];
       if (const auto& [epoch, end] = data.diverging_epoch; end >= Offset{0}) {
         log.TruncateTo(std::min(end, log.EndOfEpoch(epoch).end_offset));
         world_.trace.Tell(name_, " broker ", id.value, " truncates ", name.ToString(), " to ", log.end().value);
       }
       for (BatchWalker walker(data.records.bytes); walker.Next();) {
         const ByteSpan batch = walker.batch().bytes();
-        if (walker.batch().base_offset() != log.end())
+        if (walker.batch().base_offset() != log.end()) {
           world_.trace.Report("COPY", absl::StrCat(name.ToString(), ": a follower at offset ", log.end().value,
                                                    " gets a batch of offset ", walker.batch().base_offset().value));
-        log.batches.emplace_back(batch.begin(), batch.end());
+          return false;
+        }
+        log.Add({batch.begin(), batch.end()});
         on_copied(name, batch);
       }
     }

@@ -14,17 +14,18 @@
 
 #include "session/client/connection.h"
 #include "session/wire/messages/fetch.h"
-#include "session/wire/messages/offset_commit.h"
+#include "tests/sim/kafka/model_log.h"
 #include "tests/sim/link/model_controller.h"
-#include "tests/sim/link/replica_log.h"
 #include "tests/sim/link/transit.h"
 #include "tests/sim/trace.h"
 
 namespace slipstream::link_sim {
 
+using kafka_sim::kOffsetsTopic;
+using kafka_sim::ModelLog;
+
 inline constexpr BrokerId kLink{100};        // the only broker that is not the model's
 inline constexpr BrokerId kSourceBroker{1};  // the source has no other
-inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
 
 // What all parts of a simulation use. All of it outlives them.
 struct World {
@@ -34,22 +35,20 @@ struct World {
   SimNetwork& network;
 };
 
-struct ModelBroker {
+struct BrokerMachine {
   std::optional<std::string> rack;
   SimNetwork::Host* host = nullptr;  // nullptr: it is down
   Uuid incarnation;
-  int64_t epoch = -1;        // of this run's registration; -1: none yet
-  int64_t clean_epoch = -1;  // with which the last run stopped cleanly
-  std::map<TopicPartition, ReplicaLog> logs;
-  std::vector<int64_t> producer_ids;  // the rest of its block; the next one is last
+  int64_t epoch = -1;                       // of this run's registration; -1: none yet
+  int64_t clean_epoch = -1;                 // with which the last run stopped cleanly
+  std::map<TopicPartition, ModelLog> logs;  // they start at offset 0, and lose nothing when the broker dies
+  std::vector<int64_t> producer_ids;        // the rest of its block; the next one is last
 
   bool is_up() const { return host != nullptr; }
 };
 
 class ModelCluster {
  public:
-  using GroupOffsets = std::map<TopicPartition, OffsetCommitPartition>;
-
   // `follower_pause_max`: between two fetches from the link.
   ModelCluster(World& world, std::string name, Ms session_timeout, Ms follower_pause_max);
 
@@ -60,7 +59,7 @@ class ModelCluster {
   void StartBroker(BrokerId id);
   void StopBroker(BrokerId id, bool cleanly);
   // Appends at the leader, at its log end. Returns false if there is none that is up.
-  bool Append(const TopicPartition& partition, ReplicaLog::Batch batch);
+  bool Append(const TopicPartition& partition, std::vector<std::byte> batch);
   int64_t TakeProducerId(BrokerId broker);  // REQUIRES: it is registered
   asio::awaitable<void> End();              // stops all
 
@@ -69,10 +68,10 @@ class ModelCluster {
   Endpoint EndpointOf(BrokerId broker) const;
   ModelController& controller() { return controller_; }
   const ModelController& controller() const { return controller_; }
-  const std::map<BrokerId, ModelBroker>& brokers() const { return brokers_; }
+  const std::map<BrokerId, BrokerMachine>& brokers() const { return brokers_; }
   bool IsUp(BrokerId broker) const { return brokers_.contains(broker) && brokers_.at(broker).is_up(); }
-  const ReplicaLog& LogOf(BrokerId broker, const TopicPartition& partition) const;  // an empty one if it has none
-  std::map<std::string, GroupOffsets>& groups() { return groups_; }
+  const ModelLog& LogOf(BrokerId broker, const TopicPartition& partition) const;  // an empty one if it has none
+  std::map<std::string, kafka_sim::GroupOffsets>& groups() { return state_.groups; }
 
  private:
   // Responds for a broker, or for the controller (model_requests.cc).
@@ -94,10 +93,10 @@ class ModelCluster {
   World& world_;
   const std::string name_;
   const Ms follower_pause_max_;
+  ClusterState state_;
   ModelController controller_;
   SimNetwork::Host& controller_host_;
-  std::map<BrokerId, ModelBroker> brokers_;
-  std::map<std::string, GroupOffsets> groups_;
+  std::map<BrokerId, BrokerMachine> brokers_;
   std::vector<std::unique_ptr<RequestHandler>> nodes_;
   std::list<asio::steady_timer> waiting_;
   TaskGroup tasks_;

@@ -1,8 +1,6 @@
 #include "tests/sim/link/model_controller.h"
 
 #include <absl/strings/numbers.h>
-#include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <utility>
@@ -35,24 +33,6 @@ void CompleteReassignment(PartitionState& partition, bool awaits_all_replicas) {
 
 }  // namespace
 
-bool Has(const Brokers& brokers, BrokerId broker) { return std::ranges::find(brokers, broker) != brokers.end(); }
-
-Brokers Except(Brokers brokers, const Brokers& others) {
-  std::erase_if(brokers, [&others](BrokerId broker) { return Has(others, broker); });
-  return brokers;
-}
-
-std::string NameBrokers(const Brokers& brokers) {
-  const auto print = [](std::string* text, BrokerId broker) { absl::StrAppend(text, broker.value); };
-  return brokers.empty() ? "none" : absl::StrJoin(brokers, ",", print);
-}
-
-std::string PartitionState::ToString() const {
-  return absl::StrCat("replicas ", NameBrokers(replicas), adding.empty() ? "" : " adding " + NameBrokers(adding),
-                      removing.empty() ? "" : " removing " + NameBrokers(removing), " isr ", NameBrokers(isr),
-                      " leader ", leader.value, " epoch ", leader_epoch.value);
-}
-
 template <class Record>
 void ModelController::Append(const Record& record, int16_t version) {
   EncodedFrame value;
@@ -64,7 +44,8 @@ void ModelController::Append(const Record& record, int16_t version) {
   on_record();
 }
 
-ModelController::ModelController(std::chrono::milliseconds session_timeout) : session_timeout_(session_timeout) {
+ModelController::ModelController(ClusterState& state, std::chrono::milliseconds session_timeout)
+    : state_(state), session_timeout_(session_timeout) {
   Append(FeatureLevelRecord{.name = "metadata.version", .level = kMetadataVersionOfModel});
 }
 
@@ -77,21 +58,8 @@ bool ModelController::IsCurrent(BrokerId broker, int64_t epoch) const {
   return brokers_.contains(broker) && brokers_.at(broker).epoch == epoch;
 }
 
-const PartitionState* ModelController::Find(const TopicPartition& partition) const {
-  const auto topic = topics_.find(partition.topic);
-  const auto index = static_cast<size_t>(partition.partition);
-  return topic == topics_.end() || index >= topic->second.partitions.size() ? nullptr
-                                                                            : &topic->second.partitions[index];
-}
-
-std::string ModelController::NameOf(const Uuid& topic) const {
-  for (const auto& [name, state] : topics_)
-    if (state.id == topic) return name;
-  return "";
-}
-
 size_t ModelController::MinIsrOf(const std::string& topic) const {
-  const TopicState& state = topics_.at(topic);
+  const TopicState& state = state_.topics.at(topic);
   size_t wanted = 1;
   if (const auto own = state.settings.find("min.insync.replicas"); own != state.settings.end())
     SLIP_CHECK(absl::SimpleAtoi(own->second, &wanted));
@@ -121,7 +89,7 @@ void ModelController::Elect(PartitionState& next, Election election) const {
 
 bool ModelController::Change(const TopicPartition& name, PartitionState next, Election election,
                              BrokerId has_lost_records) {
-  TopicState& topic = topics_.at(name.topic);
+  TopicState& topic = state_.topics.at(name.topic);
   PartitionState& now = topic.partitions.at(static_cast<size_t>(name.partition));
   CompleteReassignment(next, awaits_all_replicas);
   for (const BrokerId member : Except(now.isr, next.eligible)) next.eligible.push_back(member);
@@ -149,7 +117,7 @@ bool ModelController::Change(const TopicPartition& name, PartitionState next, El
 }
 
 void ModelController::RemoveFromIsrs(BrokerId broker, bool has_lost_records) {
-  for (const auto& [name, topic] : topics_) {
+  for (const auto& [name, topic] : state_.topics) {
     for (int32_t number = 0; number < std::ssize(topic.partitions); ++number) {
       PartitionState next = *Find({name, number});
       if (std::erase(next.isr, broker) > 0 || (has_lost_records && Has(next.eligible, broker)))
@@ -169,7 +137,7 @@ void ModelController::Unfence(BrokerId broker) {
   Registration& registration = brokers_.at(broker);
   registration.fenced = false;
   Append(BrokerRegistrationChangeRecord{.broker_id = broker, .broker_epoch = registration.epoch, .fenced = -1});
-  for (const auto& [name, topic] : topics_)
+  for (const auto& [name, topic] : state_.topics)
     for (int32_t number = 0; number < std::ssize(topic.partitions); ++number)
       if (const PartitionState& now = *Find({name, number}); now.leader == kNoLeader) Change({name, number}, now);
 }
@@ -216,7 +184,7 @@ void ModelController::Handle(const BrokerHeartbeatRequest& request, BrokerHeartb
   Registration& broker = brokers_.at(id);
   broker.session_ends = std::chrono::steady_clock::now() + session_timeout_;
   response.is_caught_up = request.current_metadata_offset >= broker.epoch;
-  const bool hands_over = request.want_shut_down && std::ranges::any_of(topics_, [id](const auto& topic) {
+  const bool hands_over = request.want_shut_down && std::ranges::any_of(state_.topics, [id](const auto& topic) {
                             return std::ranges::count(topic.second.partitions, id, &PartitionState::leader) > 0;
                           });
   if (hands_over && !request.want_fence) {
@@ -286,7 +254,7 @@ KafkaError ModelController::CheckNew(const std::vector<Brokers>& partitions, siz
 }
 
 void ModelController::AddPartitions(const std::string& topic, const std::vector<Brokers>& partitions) {
-  TopicState& state = topics_.at(topic);
+  TopicState& state = state_.topics.at(topic);
   for (const Brokers& replicas : partitions) {
     PartitionRecord record;
     record.partition = static_cast<int32_t>(state.partitions.size());
@@ -303,7 +271,7 @@ void ModelController::AddPartitions(const std::string& topic, const std::vector<
 }
 
 void ModelController::Set(const std::string& topic, const std::string& name, const std::optional<std::string>& value) {
-  std::map<std::string, std::string>& settings = topics_.at(topic).settings;
+  std::map<std::string, std::string>& settings = state_.topics.at(topic).settings;
   if (value)
     settings[name] = *value;
   else
@@ -322,9 +290,9 @@ void ModelController::Handle(const CreateTopicsRequest& request, CreateTopicsRes
     result.error_code = CheckNew(partitions, partitions.front().size());
     if (result.error_code != KafkaError::kNone && topic.assignments.empty())
       result.error_code = KafkaError::kInvalidReplicationFactor;
-    if (topics_.contains(topic.name)) result.error_code = KafkaError::kTopicAlreadyExists;
+    if (state_.topics.contains(topic.name)) result.error_code = KafkaError::kTopicAlreadyExists;
     if (result.error_code != KafkaError::kNone || request.validate_only) continue;
-    result.topic_id = topics_[topic.name].id = Uuid::Random();
+    result.topic_id = state_.topics[topic.name].id = Uuid::Random();
     Append(TopicRecord{.name = topic.name, .topic_id = result.topic_id});
     for (const CreatableTopicConfig& setting : topic.configs) Set(topic.name, setting.name, setting.value);
     AddPartitions(topic.name, partitions);
@@ -333,8 +301,8 @@ void ModelController::Handle(const CreateTopicsRequest& request, CreateTopicsRes
 
 void ModelController::Handle(const CreatePartitionsRequest& request, CreatePartitionsResponse& response) {
   const auto grow = [&](const CreatePartitionsTopic& topic) {
-    if (!topics_.contains(topic.name)) return KafkaError::kUnknownTopicOrPartition;
-    const std::vector<PartitionState>& present = topics_.at(topic.name).partitions;
+    if (!state_.topics.contains(topic.name)) return KafkaError::kUnknownTopicOrPartition;
+    const std::vector<PartitionState>& present = state_.topics.at(topic.name).partitions;
     const ptrdiff_t more = topic.count - std::ssize(present);
     if (more <= 0) return KafkaError::kInvalidPartitions;
     if (topic.assignments && std::ssize(*topic.assignments) != more) return KafkaError::kInvalidReplicaAssignment;
@@ -352,7 +320,7 @@ void ModelController::Handle(const CreatePartitionsRequest& request, CreateParti
 void ModelController::Handle(const IncrementalAlterConfigsRequest& request, IncrementalAlterConfigsResponse& response) {
   for (const IncrementalAlterConfigsResource& resource : request.resources) {
     KafkaError error = times_out_settings ? KafkaError::kRequestTimedOut : KafkaError::kNone;
-    if (!topics_.contains(resource.resource_name)) error = KafkaError::kUnknownTopicOrPartition;
+    if (!state_.topics.contains(resource.resource_name)) error = KafkaError::kUnknownTopicOrPartition;
     response.responses.push_back({error, std::nullopt, resource.resource_type, resource.resource_name});
     if (error != KafkaError::kNone || request.validate_only) continue;
     for (const IncrementalAlterableConfig& setting : resource.configs)
@@ -386,7 +354,7 @@ void ModelController::Handle(const AlterPartitionRequest& request, AlterPartitio
   for (const AlterPartitionTopic& topic : request.topics) {
     response.topics.push_back({topic.topic_id, {}});
     for (const AlterPartitionChange& change : topic.partitions) {
-      const TopicPartition name{NameOf(topic.topic_id), change.partition_index};
+      const TopicPartition name{state_.NameOf("", topic.topic_id), change.partition_index};
       AlteredPartition& result = response.topics.back().partitions.emplace_back();
       result.partition_index = change.partition_index;
       result.error_code = AlterIsr(request.broker_id, name, change);
@@ -436,7 +404,7 @@ void ModelController::Handle(const AlterPartitionReassignmentsRequest& request,
 
 void ModelController::Handle(const ListPartitionReassignmentsRequest&,
                              ListPartitionReassignmentsResponse& response) const {
-  for (const auto& [name, topic] : topics_) {
+  for (const auto& [name, topic] : state_.topics) {
     OngoingTopicReassignment ongoing{name, {}};
     for (int32_t number = 0; number < std::ssize(topic.partitions); ++number)
       if (const PartitionState& now = *Find({name, number}); now.is_reassigned())

@@ -23,35 +23,19 @@
 #include "session/wire/messages/incremental_alter_configs.h"
 #include "session/wire/messages/list_partition_reassignments.h"
 #include "session/wire/messages/unregister_broker.h"
+#include "tests/sim/kafka/cluster_state.h"
 #include "tools/kraft/metadata_records.h"
 
 namespace slipstream::link_sim {
 
-using Brokers = std::vector<BrokerId>;
-inline constexpr BrokerId kNoLeader{-1};
-
-bool Has(const Brokers& brokers, BrokerId broker);
-Brokers Except(Brokers brokers, const Brokers& others);
-std::string NameBrokers(const Brokers& brokers);  // "1,2,3", or "none"
-
-struct PartitionState {
-  Brokers replicas, isr, adding, removing;
-  Brokers eligible;  // they left an ISR that was too small, so they have all committed records
-  BrokerId leader;
-  BrokerId last_leader;  // while there is none
-  LeaderEpoch leader_epoch{0};
-  int32_t partition_epoch = 0;
-
-  bool is_reassigned() const { return !adding.empty() || !removing.empty(); }
-  std::string ToString() const;
-  bool operator==(const PartitionState&) const = default;
-};
-
-struct TopicState {
-  Uuid id;
-  std::vector<PartitionState> partitions;
-  std::map<std::string, std::string> settings;  // its own
-};
+using kafka_sim::Brokers;
+using kafka_sim::ClusterState;
+using kafka_sim::Except;
+using kafka_sim::Has;
+using kafka_sim::kNoLeader;
+using kafka_sim::NameBrokers;
+using kafka_sim::PartitionState;
+using kafka_sim::TopicState;
 
 struct Registration {
   int64_t epoch = -1;
@@ -67,7 +51,7 @@ class ModelController {
   // Kafka gives out 1,000 at a time. With larger blocks `promote --topic` needs fewer requests.
   static constexpr int32_t kProducerIdsOfBlock = 100'000;
 
-  explicit ModelController(std::chrono::milliseconds session_timeout);
+  ModelController(ClusterState& state, std::chrono::milliseconds session_timeout);  // it changes `state.topics`
 
   // Kafka 4.1 completes a reassignment once all its replicas are in sync. False, as in Kafka's later sources: it waits
   // for the new ones, and for all only if they become fewer. No scene checks that.
@@ -97,9 +81,8 @@ class ModelController {
 
   const std::map<BrokerId, Registration>& brokers() const { return brokers_; }
   bool IsActive(BrokerId broker) const;  // neither fenced nor in a controlled shutdown
-  const std::map<std::string, TopicState>& topics() const { return topics_; }
-  const PartitionState* Find(const TopicPartition& partition) const;  // nullptr: there is none
-  std::string NameOf(const Uuid& topic) const;                        // empty: there is none
+  const std::map<std::string, TopicState>& topics() const { return state_.topics; }
+  const PartitionState* Find(const TopicPartition& partition) const { return state_.Find(partition); }
   size_t MinIsrOf(const std::string& topic) const;
   int64_t next_producer_id() const { return next_producer_id_; }
   const std::vector<std::vector<std::byte>>& log() const { return log_; }  // a batch for each offset
@@ -127,9 +110,9 @@ class ModelController {
   KafkaError AlterIsr(BrokerId leader, const TopicPartition& name, const AlterPartitionChange& change);
   KafkaError Reassign(const TopicPartition& name, const std::optional<Brokers>& replicas);
 
+  ClusterState& state_;
   const std::chrono::milliseconds session_timeout_;
   std::map<BrokerId, Registration> brokers_;
-  std::map<std::string, TopicState> topics_;
   std::vector<std::vector<std::byte>> log_;
   int64_t next_producer_id_ = 0;
   size_t placed_ = 0;  // partitions: the next one begins with another broker

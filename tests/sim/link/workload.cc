@@ -78,14 +78,14 @@ void Workload::Produce() {
   if (!source_.Append(partition, *std::move(writer).Finish())) return;
   records_ += static_cast<uint64_t>(count);
   if (batch.is_transactional) sequences_[partition] += count;
-  if (options_.source.has_group) source_.groups()[kReaders][partition] = {partition.partition, end, {}, {}};
+  if (options_.source.has_group) source_.groups()[kReaders][partition] = {end};
 }
 
 void Workload::EndTransaction(const std::string& topic, ControlType how) {
   const BatchOptions marker{
       .producer_id = ProducerOf(topic), .producer_epoch = 0, .is_transactional = true, .is_control = true};
   for (const auto& [partition, next] : sequences_)
-    if (partition.topic == topic && !source_.LogOf(kSourceBroker, partition).OpenTransactions().empty())
+    if (partition.topic == topic && !source_.LogOf(kSourceBroker, partition).open_transactions().empty())
       source_.Append(partition, BuildEndTransactionMarker(marker, how, 0, SystemClock().WallTime()));
 }
 

@@ -11,11 +11,17 @@
 #include <vector>
 
 #include "log/base/clock.h"
-#include "tests/sim/mirror/model_log.h"
+#include "tests/sim/kafka/model_log.h"
 #include "tests/sim/trace.h"
 #include "tools/copies/notes/mirror_checkpoint.h"
 
 namespace slipstream::mirror_sim {
+
+using kafka_sim::ModelLog;
+using kafka_sim::ModelRecord;
+using kafka_sim::RecordsOf;
+
+inline constexpr char kRowHeader[] = "row";  // of the source's tombstones
 
 class CopyCheck {
  public:

@@ -62,8 +62,9 @@ class RewindSimulation {
   bool has_moved() { return world_.target().groups_with_members().contains(kMovers); }
   ModelCluster& HomeOf(const CopiedOffset& offset) { return offset.goes_back ? world_.target() : world_.source(); }
   Offset ReadOf(const CopiedOffset& offset) {
-    const auto& committed = HomeOf(offset).offsets(kMovers);
-    return committed.contains(offset.log) ? committed.at(offset.log).offset : Offset{0};
+    const GroupOffsets& committed = HomeOf(offset).offsets(kMovers);
+    const auto found = committed.find(HomeOf(offset).NameOf(offset.log));
+    return found == committed.end() ? Offset{0} : found->second.offset;
   }
   static ModelLog& LogIn(ModelCluster& cluster, int32_t log) { return cluster.logs()[static_cast<size_t>(log)]; }
   void Report(const char* rule, const CopiedOffset& offset, const std::string& what) {
@@ -89,12 +90,12 @@ class RewindSimulation {
     world_.trace().Tell("the group reads ", world_.source().NameOf(offset.log).ToString(), " up to ", read.value);
     if (read < ReadOf(offset)) ++offset.rewinds;
     offset.read_max = std::max(offset.read_max, read);
-    HomeOf(offset).offsets(kMovers)[offset.log].offset = read;
+    HomeOf(offset).OffsetOf(kMovers, offset.log).offset = read;
   }
 
   void CommitAtCopy(CopiedOffset& offset, Offset at, LeaderEpoch epoch) {
     world_.trace().Tell("others commit ", at.value, " of ", world_.source().NameOf(offset.log).ToString());
-    world_.target().offsets(kMovers)[offset.log] = {at, "", epoch};
+    world_.target().OffsetOf(kMovers, offset.log) = {at, "", epoch};
     const Offset before = std::exchange(offset.copy, at);
     const bool has_epoch = epoch >= LeaderEpoch{0};
     if (before == at && !has_epoch) return;  // nobody can tell
@@ -194,7 +195,7 @@ class RewindSimulation {
     const auto group = process.mirror->groups().find(kMovers);
     if (group != process.mirror->groups().end() && group->second.state == GroupState::kAhead) return;
     for (const auto& [log, offset] : offsets_) {
-      if (offset.goes_back || !world_.source().offsets(kMovers).contains(log)) continue;
+      if (offset.goes_back || !world_.source().offsets(kMovers).contains(world_.source().NameOf(log))) continue;
       if (world_.CheckOf(log).is_whole() && offset.copy > world_.CheckOf(log).TargetOf(ReadOf(offset)))
         Report("SHOWN", offset,
                absl::StrCat("the group would skip records at ", offset.copy.value, ", and is not shown as ahead"));
@@ -206,7 +207,7 @@ class RewindSimulation {
     for (auto& [log, offset] : offsets_) {
       if (offset.goes_back) continue;
       CommitAtHome(offset, LogIn(world_.source(), log).end());
-      world_.target().offsets(kMovers).erase(log);
+      world_.target().offsets(kMovers).erase(world_.target().NameOf(log));
       offset.copy = {};
     }
     co_await world_.Sleep(kUntilLooked);

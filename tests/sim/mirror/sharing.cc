@@ -80,10 +80,11 @@ class SharingSimulation {
   void CheckFirstTimes() {
     ModelCluster& target = world_.target();
     for (const auto& [name, topic] : target.topics()) {
-      for (int32_t log = topic.first_log; log < topic.first_log + topic.partitions; ++log) {
+      for (int32_t partition = 0; partition < target.PartitionsOf(name); ++partition) {
+        const int32_t log = target.LogOf({name, partition}).value();
         const auto age = world_.now() - created_at_.try_emplace(log, world_.now()).first->second;
         if (age < kFirstTimeMax && target.logs()[static_cast<size_t>(log)].end() > Offset{0} &&
-            !target.offsets(kKeyMarksGroup).contains(log) && !world_.trace().violation())
+            !target.offsets(kKeyMarksGroup).contains({name, partition}) && !world_.trace().violation())
           world_.trace().Report("TIMED", absl::StrCat(target.NameOf(log).ToString(), " has records, but no time"));
       }
     }

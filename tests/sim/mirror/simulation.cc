@@ -54,7 +54,7 @@ class Simulation {
     const int32_t checked = std::min(options_.partitions, options_.busy_partitions() + 2);  // each takes seconds
     for (int32_t partition = 0; partition < checked; ++partition) {
       const Offset end = world_.source().logs()[static_cast<size_t>(partition)].end();
-      const Offset read = std::max(Offset{0}, world_.source().offsets(kReaders)[partition].offset);
+      const Offset read = std::max(Offset{0}, world_.source().OffsetOf(kReaders, partition).offset);
       const Offset further{world_.random().Between(read.value, end.value)};
       co_await world_.CheckGroup(partition, further);
       co_await world_.CheckGroup(partition, end);

@@ -67,7 +67,7 @@ void SourceClients::Start() {
     CheckOf(partition).OnCopyRemoved(log.start() + -1);
   });
   spawn(options_.elect_every, [this](int32_t partition) {
-    (random_.Chance({1, 2}) ? SourceLog(partition) : TargetLog(partition)).BeginEpoch();
+    (random_.Chance({1, 2}) ? source_ : target_).BeginEpoch(partition);
   });
   spawn(options_.delete_checkpoints_every, [this](int32_t) {
     target_.DeleteGroup(kCheckpoints);
@@ -155,7 +155,7 @@ void SourceClients::EndTransaction(int32_t partition, int64_t producer, bool is_
 }
 
 void SourceClients::Commit(int32_t partition) {
-  GroupOffset& committed = source_.offsets(kReaders)[partition];
+  GroupOffset& committed = source_.OffsetOf(kReaders, partition);
   const int64_t from = std::max<int64_t>(0, committed.offset.value);
   committed.offset = Offset{random_.Between(from, std::max(from, SourceLog(partition).last_stable().value))};
 }

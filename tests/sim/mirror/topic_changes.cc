@@ -35,8 +35,9 @@ void TopicChanges::Create(const std::string& topic, int32_t partitions) {
 }
 
 void TopicChanges::Grow(const std::string& topic, int32_t partitions) {
-  if (std::exchange(world_.source().topics().at(topic).partitions, partitions) != partitions)
-    world_.trace().Tell("topic ", topic, " grows to ", partitions, " partitions");
+  if (world_.source().PartitionsOf(topic) == partitions) return;
+  world_.source().GrowTopic(topic, partitions);
+  world_.trace().Tell("topic ", topic, " grows to ", partitions, " partitions");
 }
 
 void TopicChanges::Set(const std::string& topic, const std::string& name, int64_t value) {
@@ -57,7 +58,7 @@ void TopicChanges::ChangeOne() {
   if (!source.topics().contains(topic)) return Create(topic, static_cast<int32_t>(random.Between(1, most)));
   const int64_t value = random.Chance({1, 4}) ? 0 : random.Between(1, kDaysMax) * kDayMs;
   switch (random.Below(5)) {
-    case 0: return Grow(topic, static_cast<int32_t>(random.Between(source.topics().at(topic).partitions, most)));
+    case 0: return Grow(topic, static_cast<int32_t>(random.Between(source.PartitionsOf(topic), most)));
     case 1: return Set(topic, kSegmentMs, value);
     case 2: return Set(topic, kMinInSync, 2);
     default: return Set(topic, kRetentionMs, value);
@@ -84,10 +85,10 @@ void TopicChanges::ShortenRetention() {
 std::string TopicChanges::FindMissing() const {
   ModelCluster &source = world_.source(), &target = world_.target();
   for (const auto& [topic, original] : source.topics()) {
-    const auto copy = target.topics().find(topic);
-    if (copy == target.topics().end()) return absl::StrCat("the target lacks topic ", topic);
-    if (copy->second.partitions != original.partitions)
-      return absl::StrCat(topic, " has ", copy->second.partitions, " of ", original.partitions, " partitions");
+    if (!target.topics().contains(topic)) return absl::StrCat("the target lacks topic ", topic);
+    if (target.PartitionsOf(topic) != source.PartitionsOf(topic))
+      return absl::StrCat(topic, " has ", target.PartitionsOf(topic), " of ", source.PartitionsOf(topic),
+                          " partitions");
     for (const auto& [name, inherited] : target.defaults()) {
       const std::string& wanted = name == kMinInSync ? inherited : source.SettingOf(topic, name);
       const std::string& there = target.SettingOf(topic, name);
@@ -101,9 +102,9 @@ std::string TopicChanges::FindMissing() const {
 
 std::string TopicChanges::FindUnnotedRetention() const {
   ModelCluster& target = world_.target();
-  const std::map<int32_t, GroupOffset>& notes = target.offsets(kOriginsGroup);
+  const GroupOffsets& notes = target.offsets(kOriginsGroup);
   for (const auto& [name, topic] : target.topics()) {
-    const auto note = notes.find(topic.first_log);
+    const auto note = notes.find({name, 0});
     if (note == notes.end() ||
         ParseNote(note->second.metadata).given[kRetentionMs] != target.SettingOf(name, kRetentionMs))
       return absl::StrCat("no note says that a mirror has given ", name, " its retention");

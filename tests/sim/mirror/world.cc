@@ -112,7 +112,7 @@ ModelCluster::Events World::TargetEvents() {
                   OnCheckpointStored(log, *checkpoint);
                 if (observers_.on_committed) observers_.on_committed(group, log, offset.offset);
                 if (group != kReaders) return;
-                CheckOf(log).OnGroupMoved(source_.offsets(kReaders)[log].offset, offset.offset,
+                CheckOf(log).OnGroupMoved(source_.OffsetOf(kReaders, log).offset, offset.offset,
                                           target_.logs()[static_cast<size_t>(log)].OffsetsBelow(offset.offset));
               },
           .on_end_asked =
@@ -285,16 +285,16 @@ asio::awaitable<void> World::CheckGroup(int32_t log, Offset read) {
   const Offset end = source_.logs()[static_cast<size_t>(log)].end();
   const int64_t repeated_max = check.is_whole() ? 0 : std::max<int64_t>(0, check.CountUncopied(read, end));
   const Offset wanted = check.TargetOf(read) + -repeated_max;
-  source_.offsets(kReaders)[log].offset = read;
+  source_.OffsetOf(kReaders, log).offset = read;
   const auto is_before_a_jump = [&] {  // the mirror may store one meanwhile
     const std::optional<MirrorCheckpoint> checkpoint =
-        ParseMirrorCheckpoint(target_.offsets(kCheckpoints)[log].metadata);
+        ParseMirrorCheckpoint(target_.OffsetOf(kCheckpoints, log).metadata);
     return !checkpoint || !TranslateByCheckpoint(*checkpoint, std::min(read, checkpoint->next.source)).before;
   };
   if (is_before_a_jump()) co_return;
   const auto give_up_at = now() + kGroupMax;
-  while (target_.offsets(kReaders)[log].offset < wanted && now() < give_up_at) co_await Sleep(kLookForEnd);
-  if (const Offset moved = target_.offsets(kReaders)[log].offset; moved < wanted && !is_before_a_jump())
+  while (target_.OffsetOf(kReaders, log).offset < wanted && now() < give_up_at) co_await Sleep(kLookForEnd);
+  if (const Offset moved = target_.OffsetOf(kReaders, log).offset; moved < wanted && !is_before_a_jump())
     trace_.Report("GROUP",
                   absl::StrCat(source_.NameOf(log).ToString(), ": a group that has read the source up to ", read.value,
                                " is at ", moved.value, " of the target, not at ", wanted.value, " or later"));

@@ -1,4 +1,4 @@
-#include "tests/sim/mirror/model_log.h"
+#include "tests/sim/kafka/model_log.h"
 
 #include <algorithm>
 #include <chrono>
@@ -10,7 +10,7 @@
 #include "log/record/record.h"
 #include "log/record/record_batch_writer.h"
 
-namespace slipstream::mirror_sim {
+namespace slipstream::kafka_sim {
 namespace {
 
 constexpr std::chrono::milliseconds kProducersKept = std::chrono::hours(24);  // producer.id.expiration.ms
@@ -36,6 +36,11 @@ BatchOptions OptionsOf(const RecordBatchView& batch) {
           .producer_epoch = batch.producer_epoch(),
           .base_sequence = batch.base_sequence(),
           .is_transactional = batch.is_transactional()};
+}
+
+bool IsAbortMarker(const RecordBatchView& marker) {
+  const std::string key = RecordsOf(marker.bytes()).at(0).key;
+  return ParseControlType(AsBytes(key)).value() == ControlType::kAbort;
 }
 
 }  // namespace
@@ -66,11 +71,30 @@ Offset ModelLog::last_stable() const {
   return stable;
 }
 
+LeaderEpoch ModelLog::last_batch_epoch() const {
+  return batches_.empty() ? LeaderEpoch() : batches_.back().view().partition_leader_epoch();
+}
+
 void ModelLog::Add(std::vector<std::byte> bytes) {
   const RecordBatchView batch(bytes);
   SLIP_CHECK(batch.base_offset() == end_);
+  if (batch.partition_leader_epoch() > leader_epoch()) epochs_.emplace_back(batch.partition_leader_epoch(), end_);
+
+  if (!batch.is_control()) {
+    if (batch.is_transactional()) open_.try_emplace(batch.producer_id(), end_);
+  } else if (const auto open = open_.extract(batch.producer_id()); open && IsAbortMarker(batch)) {
+    aborted_.push_back({batch.producer_id(), open.mapped(), end_});
+  }
+
   end_ = batch.next_offset();
   batches_.push_back({std::move(bytes)});
+}
+
+void ModelLog::TruncateTo(Offset offset) {
+  ModelLog kept;
+  for (Batch& batch : batches_)
+    if (batch.view().next_offset() <= offset) kept.Add(std::move(batch.bytes));
+  *this = std::move(kept);
 }
 
 void ModelLog::Append(const std::vector<ModelRecord>& records, const WhoWrites& who, Compression compression) {
@@ -82,17 +106,13 @@ void ModelLog::Append(const std::vector<ModelRecord>& records, const WhoWrites& 
                             .base_sequence = who.producer.base_sequence,
                             .is_transactional = who.is_transactional});
   for (const ModelRecord& record : records) AppendModelRecord(record, writer.record_count(), writer);
-  if (who.is_transactional) open_.try_emplace(who.producer.producer_id, end_);
   absl::StatusOr<std::vector<std::byte>> bytes = std::move(writer).Finish();
   SLIP_CHECK(bytes.ok());
   Add(*std::move(bytes));
 }
 
 void ModelLog::EndTransaction(const ProducerStamp& producer, ControlType how) {
-  const auto open = open_.find(producer.producer_id);
-  SLIP_CHECK(open != open_.end());
-  if (how == ControlType::kAbort) aborted_.push_back({producer.producer_id, open->second, end_});
-  open_.erase(open);
+  SLIP_CHECK(open_.contains(producer.producer_id));
   RecordBatchWriter writer({.base_offset = end_,
                             .partition_leader_epoch = leader_epoch(),
                             .producer_id = producer.producer_id,
@@ -138,12 +158,9 @@ ModelLog::Appended ModelLog::Produce(ByteSpan bytes) {
   return {.base_offset = at, .is_unchecked = known == producers_.end()};
 }
 
-void ModelLog::Read(Offset from, size_t bytes_max, bool committed_only, std::vector<std::byte>& memory,
+void ModelLog::Read(Offset from, ReadLimit limit, bool committed_only, std::vector<std::byte>& memory,
                     PartitionData& data) const {
   const Offset read_to = committed_only ? last_stable() : end_;
-  data.high_watermark = end_;
-  data.last_stable_offset = last_stable();
-  data.log_start_offset = start_;
   if (from < start_ || from > end_) {
     data.error_code = KafkaError::kOffsetOutOfRange;
     return;
@@ -151,7 +168,8 @@ void ModelLog::Read(Offset from, size_t bytes_max, bool committed_only, std::vec
   Offset next = from;
   for (const Batch& batch : batches_) {
     if (batch.view().next_offset() <= from) continue;
-    const bool fits = memory.empty() || memory.size() + batch.bytes.size() <= bytes_max;
+    const bool fits =
+        memory.empty() || (memory.size() < limit.bytes_enough && memory.size() + batch.bytes.size() <= limit.bytes_max);
     if (batch.view().base_offset() >= read_to || !fits) break;
     memory.insert(memory.end(), batch.bytes.begin(), batch.bytes.end());
     next = batch.view().next_offset();
@@ -164,7 +182,7 @@ void ModelLog::Read(Offset from, size_t bytes_max, bool committed_only, std::vec
       data.aborted_transactions->push_back({aborted.producer_id, aborted.first});
 }
 
-std::pair<LeaderEpoch, Offset> ModelLog::EndOfEpoch(LeaderEpoch epoch) const {
+EpochEndOffset ModelLog::EndOfEpoch(LeaderEpoch epoch) const {
   for (size_t i = epochs_.size(); i-- > 0;)
     if (epochs_[i].first <= epoch) return {epochs_[i].first, i + 1 < epochs_.size() ? epochs_[i + 1].second : end_};
   return {LeaderEpoch{-1}, Offset{-1}};
@@ -215,7 +233,7 @@ void ModelLog::RemoveBelow(Offset start) {
   while (!batches_.empty() && batches_.front().view().next_offset() <= start_) batches_.pop_front();
 }
 
-void ModelLog::Compact(Random& random, const std::function<void(Offset)>& removed) {
+void ModelLog::Compact(sim::Random& random, const std::function<void(Offset)>& removed) {
   const Offset stable = last_stable();
   std::map<std::string, Offset> last;
   std::set<Offset> aborted;
@@ -255,4 +273,4 @@ void ModelLog::Compact(Random& random, const std::function<void(Offset)>& remove
   batches_ = std::move(left);
 }
 
-}  // namespace slipstream::mirror_sim
+}  // namespace slipstream::kafka_sim

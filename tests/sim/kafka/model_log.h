@@ -1,4 +1,4 @@
-// A partition's log as a Kafka leader keeps it: what it removes, and which producers it remembers. It never lies.
+// A partition's log as a Kafka broker keeps it: what it removes, and which producers it remembers. It never lies.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,7 @@
 #include "session/wire/messages/fetch.h"
 #include "tests/sim/random.h"
 
-namespace slipstream::mirror_sim {
-
-using sim::Random;
-using sim::Ratio;
-
-inline constexpr char kRowHeader[] = "row";  // of the source's tombstones
+namespace slipstream::kafka_sim {
 
 struct ModelRecord {
   Offset offset;
@@ -36,6 +31,15 @@ std::vector<ModelRecord> RecordsOf(ByteSpan batch);
 
 class ModelLog {
  public:
+  struct Batch {
+    std::vector<std::byte> bytes;
+    RecordBatchView view() const { return RecordBatchView(bytes); }
+  };
+  // A read returns at least one batch.
+  struct ReadLimit {
+    size_t bytes_max = SIZE_MAX;     // it takes no batch that would exceed this
+    size_t bytes_enough = SIZE_MAX;  // it takes no more once it has this
+  };
   struct Appended {
     KafkaError error = KafkaError::kNone;
     Offset base_offset;
@@ -53,6 +57,14 @@ class ModelLog {
   Offset end() const { return end_; }
   Offset last_stable() const;  // no transaction is open below it
   LeaderEpoch leader_epoch() const { return epochs_.back().first; }
+  LeaderEpoch last_batch_epoch() const;  // -1: it is empty
+  const std::deque<Batch>& batches() const { return batches_; }
+  const std::map<int64_t, Offset>& open_transactions() const { return open_; }  // their first offsets, by producer
+
+  // Appends a batch as it is, as a follower does. REQUIRES: it begins at end().
+  void Add(std::vector<std::byte> bytes);
+  // Truncates to `offset`, or to the batch boundary below it. REQUIRES: nothing but Add has changed the log.
+  void TruncateTo(Offset offset);
 
   // Appends what the model's own clients and coordinators write.
   void Append(const std::vector<ModelRecord>& records, const WhoWrites& who, Compression compression);
@@ -60,11 +72,11 @@ class ModelLog {
   // Appends a batch of an idempotent producer, or says why not, as Kafka does.
   Appended Produce(ByteSpan batch);
 
-  // Fills in everything that a fetch response has about a partition. Its records are in `memory`.
-  void Read(Offset from, size_t bytes_max, bool committed_only, std::vector<std::byte>& memory,
+  // Fills in the records of a fetch response and their aborted transactions, or an error. The records are in `memory`.
+  void Read(Offset from, ReadLimit limit, bool committed_only, std::vector<std::byte>& memory,
             PartitionData& data) const;
   // Returns the largest epoch up to the given one, and where it ends; both -1: there is none.
-  std::pair<LeaderEpoch, Offset> EndOfEpoch(LeaderEpoch epoch) const;
+  EpochEndOffset EndOfEpoch(LeaderEpoch epoch) const;
   std::optional<Offset> OffsetAt(Timestamp timestamp) const;
   std::map<std::string, std::string> LiveValues() const;  // by key. REQUIRES: the log has no transactions
   // Returns the offsets of the records that are left below `end`.
@@ -78,13 +90,9 @@ class ModelLog {
   void RemoveBelow(Offset start);
   // Keeps the last record of each key; nothing of the last batches changes. `removed` gets the offsets of the others.
   // A tombstone may go at any time, as with delete.retention.ms=0.
-  void Compact(Random& random, const std::function<void(Offset)>& removed);
+  void Compact(sim::Random& random, const std::function<void(Offset)>& removed);
 
  private:
-  struct Batch {
-    std::vector<std::byte> bytes;
-    RecordBatchView view() const { return RecordBatchView(bytes); }
-  };
   struct Written {
     int32_t first_sequence, last_sequence;
     Offset offset;
@@ -99,8 +107,6 @@ class ModelLog {
     Offset first, last;
   };
 
-  void Add(std::vector<std::byte> bytes);
-
   Offset start_{0}, end_{0};
   std::vector<std::pair<LeaderEpoch, Offset>> epochs_{{LeaderEpoch{0}, Offset{0}}};
   std::deque<Batch> batches_;
@@ -109,4 +115,4 @@ class ModelLog {
   std::map<int64_t, Producer> producers_;
 };
 
-}  // namespace slipstream::mirror_sim
+}  // namespace slipstream::kafka_sim
