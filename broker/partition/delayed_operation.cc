@@ -11,13 +11,13 @@ bool DelayedOperation::Complete(Completion completion) {
   if (completion_) return false;
   completion_ = completion;
   unlink();
-  if (resume_) asio::post(executor_, std::move(resume_));
+  if (resume_) asio::post(*std::move(resume_));
   return true;
 }
 
 void DelayedOperation::OnDeadline() {
   if (waits_in_->ended_) {
-    const asio::any_completion_handler<void()> dropped = std::move(resume_);  // destroys this operation too
+    const std::optional<Resume> dropped = std::move(resume_);  // destroys this operation too
   } else {
     Complete(waits_in_->stopped_ ? Completion::kStopped : Completion::kDeadline);
   }
@@ -32,18 +32,15 @@ asio::awaitable<Completion> DelayedOperations::Wait(DelayedOperation& operation,
                                                     WaitingClient& client) {
   operation.OnChange({});  // the partition may have changed before the operation watched it
   if (operation.completion_) co_return *operation.completion_;
-  operation.executor_ = co_await asio::this_coro::executor;
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
   operation.waits_in_ = this;
-  if (!Add(operation, clock_.Now(), deadline, operation.executor_)) {
+  if (!Add(operation, clock_.Now(), deadline, executor)) {
     operation.Complete(stopped_ ? Completion::kStopped : Completion::kDeadline);
     co_return *operation.completion_;
   }
 
   client.Watch([&operation] { operation.Complete(Completion::kClientLeft); });
-  // Not by assignment, which never ends in Boost 1.81.
-  const auto hold = [&operation](auto&& handler) {
-    asio::any_completion_handler<void()>(std::forward<decltype(handler)>(handler)).swap(operation.resume_);
-  };
+  const auto hold = [&operation](DelayedOperation::Resume resume) { operation.resume_.emplace(std::move(resume)); };
   co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(hold, asio::use_awaitable);
   client.Unwatch();
   co_return *operation.completion_;

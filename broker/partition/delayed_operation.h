@@ -2,8 +2,6 @@
 // the low watermark. Used on the thread of the logs.
 #pragma once
 
-#include <boost/asio/any_completion_handler.hpp>
-
 #include <algorithm>
 #include <chrono>
 #include <deque>
@@ -47,6 +45,8 @@ class DelayedOperation final : private TimingWheel::Timer {
 
  private:
   friend class DelayedOperations;
+  // The coroutine's own handler. An any_completion_handler would allocate three times for each wake-up.
+  using Resume = asio::async_result<asio::use_awaitable_t<>, void()>::handler_type;
   class Watcher final : public PartitionWatcher {
    public:
     Watcher(DelayedOperation& operation, bool withheld) : operation_(operation), withheld_(withheld) {}
@@ -62,8 +62,7 @@ class DelayedOperation final : private TimingWheel::Timer {
   std::forward_list<Watcher> watches_;
   std::optional<Completion> completion_;
   DelayedOperations* waits_in_ = nullptr;
-  asio::any_io_executor executor_;
-  asio::any_completion_handler<void()> resume_;  // set while a coroutine waits
+  std::optional<Resume> resume_;  // set while a coroutine waits
 };
 
 // All operations that wait.

@@ -253,26 +253,31 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool&
     co_return Fail(
         absl::DataLossError(DescribeWrongPort(prefix, config_.response_bytes_max, config_.security.written_in)));
   const auto bytes = static_cast<size_t>(size);
-  if (landing.at == nullptr || bytes < kLandedFrameBytesMin) {
+  absl::Status received;
+  if (landing.at != nullptr && bytes >= kLandedFrameBytesMin) {
+    received = co_await ReadLanded(pool, landing, bytes, frame);
+  } else {
     frame.buffer = pool.Take(bytes);
-    const std::span<std::byte> body = frame.buffer->span().first(bytes);
-    const absl::Status received = co_await ReadInto(body, bytes, 0);
-    if (!received.ok()) co_return received;
-    frame.bytes = body;
-    co_return frame;
+    frame.bytes = frame.buffer->span().first(bytes);
+    received = co_await ReadInto(frame.buffer->span().first(bytes), bytes, 0);
   }
-  std::array<std::byte, kFrameBeginBytes> begin;
-  absl::Status received = co_await ReadInto(begin, bytes, 0);
   if (!received.ok()) co_return received;
+  co_return frame;
+}
+
+// A coroutine of its own, because Asio reuses the memory only of coroutines that need less than 1 KB.
+asio::awaitable<absl::Status> Connection::ReadLanded(BufferPool& pool, Landing landing, size_t bytes,
+                                                     ReceivedFrame& frame) {
+  std::array<std::byte, kFrameBeginBytes> begin;
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadInto(begin, bytes, 0));
+
   frame.buffer = pool.Take(bytes + kPageBytes);
   const size_t shift = landing.at->ShiftFor(begin, landing.version);
   SLIP_CHECK_LT(shift, kPageBytes);
   const std::span<std::byte> body = frame.buffer->span().subspan(shift, bytes);
-  std::copy(begin.begin(), begin.end(), body.begin());
-  received = co_await ReadInto(body.subspan(begin.size()), bytes, begin.size());
-  if (!received.ok()) co_return received;
+  std::ranges::copy(begin, body.begin());
   frame.bytes = body;
-  co_return frame;
+  co_return co_await ReadInto(body.subspan(begin.size()), bytes, begin.size());
 }
 
 asio::awaitable<absl::Status> Connection::ReadInto(std::span<std::byte> bytes, size_t frame_bytes, size_t done_before) {

@@ -195,6 +195,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool PeerHasClosed();
   asio::awaitable<absl::StatusOr<ReceivedFrame>> ReadFrame(BufferPool& pool, Landing landing,
                                                            std::chrono::steady_clock::time_point sent_at);
+  // Reads the `bytes` of a frame to the place in a page that `landing` chooses from its beginning.
+  asio::awaitable<absl::Status> ReadLanded(BufferPool& pool, Landing landing, size_t bytes, ReceivedFrame& frame);
   asio::awaitable<absl::Status> ReadInto(std::span<std::byte> bytes, size_t frame_bytes, size_t done_before);
   absl::Status Lost(absl::string_view doing, const boost::system::error_code& error);
   absl::Status Fail(const absl::Status& status);  // closes; returns the first cause, which names the endpoint
