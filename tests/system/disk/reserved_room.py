@@ -1,10 +1,17 @@
 """Busy logs whose segments are spares: files that got their blocks before their names."""
 
+from pathlib import Path
+
 from tests.support.program_runs import wait_until
 from tests.system.disk.replica_cuts import BROKERS, SETTINGS, ReplicaCutsTestCase
 
 SPARE_BYTES = 1 << 20
 FILLED_BYTES_MAX = 400_000  # XFS allocates ahead by itself, but less than a spare for a file of this size
+
+
+def has_unused_room(partition_dir: Path) -> bool:
+    found = [path.stat() for path in partition_dir.glob("*.log")]
+    return any(status.st_blocks * 512 >= SPARE_BYTES and status.st_size < FILLED_BYTES_MAX for status in found)
 
 
 class ReservedRoomTestCase(ReplicaCutsTestCase):
@@ -13,13 +20,12 @@ class ReservedRoomTestCase(ReplicaCutsTestCase):
     disk_megabytes, value_bytes, settings = 320, 4000, SETTINGS | {"segment.bytes": 1_100_000}
     awaits_spare = True
 
-    def files_with_unused_room(self) -> list[str]:
-        found = {path: path.stat() for broker in BROKERS for path in self.log_dir(broker).glob("t-*/*.log")}
-        return [str(path) for path, status in found.items() if status.st_blocks * 512 >= SPARE_BYTES and status.st_size < FILLED_BYTES_MAX]
+    def logs_with_unused_room(self) -> list[Path]:
+        return [folder for broker in BROKERS for folder in self.log_dir(broker).glob("t-*") if has_unused_room(folder)]
 
     def wait_for_moment(self):
         if self.awaits_spare:
-            wait_until(self.files_with_unused_room, "a segment with reserved blocks", step=0.002)
+            wait_until(self.logs_with_unused_room, "a segment with reserved blocks", step=0.002)
 
     def assert_brokers_go_on(self, command=None):
         self.awaits_spare = False
@@ -30,6 +36,6 @@ class ReservedRoomTestCase(ReplicaCutsTestCase):
         for _ in range(2):
             self.write_and_cut_power()
             self.start_brokers()
-            self.assertEqual(self.files_with_unused_room(), [])
+            self.assertEqual(self.logs_with_unused_room(), [])
         self.awaits_spare = False
         self.write_until(lambda: self.assert_serves_acknowledged(self.leader_of))

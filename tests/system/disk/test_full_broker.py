@@ -4,8 +4,10 @@ from tests.support.api_keys import CREATE_TOPICS
 from tests.support.client import Client, KafkaError
 from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.log_files import read_log
-from tests.support.program_runs import wait_until
+from tests.support.program_runs import LONG_SESSIONS, wait_until
+from tests.support.record_batches import encode_batch
 from tests.system.disk.harness import DiskTestCase
+from tests.system.disk.reserved_room import has_unused_room
 
 LARGE = [("key", "x" * 20_000)]
 
@@ -54,6 +56,31 @@ class FullBrokerTest(DiskTestCase):
         for topic in topics:
             self.wait_for(topic, 1, [1, 2])
             self.assertTrue(read_log(disk.path / "second" / f"{topic}-0") == read_log(self.work / "first" / f"{topic}-0"), topic)
+
+    def test_log209_a_quiet_follower_gives_its_reserved_blocks_to_a_busy_one(self):
+        disk = self.new_disk("follower", 320)
+        first = self.lead(self.work / "leader-of-both", "--controller", *LONG_SESSIONS)
+        self.addCleanup(first.kill)
+        second = self.lead(disk.path / "second", "--join", first.address, "--broker-id", 2, *LONG_SESSIONS)
+        self.addCleanup(second.kill)
+        first.wait_for_output("broker 2 is alive")
+        self.brokers = {1: first, 2: second}
+        self.client = Client(first.address)
+        for topic in "quiet", "busy":
+            self.create(topic, [1, 2])
+        self.client.set("quiet", "segment.bytes", 1_100_000)
+
+        def writes_into_spare():
+            self.client.put_batch("quiet", 0, batch)
+            return has_unused_room(disk.path / "second" / "quiet-0")
+
+        batch = encode_batch([(None, bytes(100_000))])
+        self.write("quiet")
+        wait_until(writes_into_spare, "a segment with reserved blocks", step=0.001)
+
+        disk.fill_completely()
+        self.write("busy")
+        wait_until(lambda: not has_unused_room(disk.path / "second" / "quiet-0"), "the quiet log gives its blocks back")
 
     def test_the_controller_elects_and_configures_on_a_full_disk(self):
         disk = self.new_disk("controller", 48)

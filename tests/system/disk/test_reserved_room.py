@@ -11,7 +11,7 @@ class JournalTest(ReservedRoomTestCase):
     def test_log209_a_start_after_a_kill_gives_the_room_back(self):
         self.write_until(lambda: None)
         self.start_brokers()
-        self.assertEqual(self.files_with_unused_room(), [])
+        self.assertEqual(self.logs_with_unused_room(), [])
 
 
 class NoJournalTest(ReservedRoomTestCase):
