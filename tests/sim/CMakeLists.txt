@@ -57,6 +57,8 @@ slipstream_seeds(sim_mirror_rewinds_seeds 10 60 slipstream-mirror-sim --rewinds)
 slipstream_seeds(sim_mirror_failover_seeds 10 100 slipstream-mirror-sim --failover)
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
+# The target has deleted all records, and a dead mirror's late batch was among them.
+slipstream_cxx_test(sim_mirror_deleted_writers 1 slipstream-mirror-sim --seed 1577 --quiet)
 
 slipstream_simulator(sim_link ${CMAKE_CURRENT_SOURCE_DIR}/link slipstream_sim_kafka slipstream_link)
 slipstream_simulator_program(slipstream-link-sim link/main.cc slipstream_sim_link)

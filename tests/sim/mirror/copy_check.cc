@@ -144,7 +144,8 @@ bool CopyCheck::HaveAllCopiesFrom(Offset from) const {
 
 // A new producer, or epoch, may begin before the end of the copy, and double records. That is right where the mirror
 // had to count offsets that the source has removed since the last checkpoint, and then not by more than these.
-// Holes that are older than the copy permit none.
+// Holes that are older than the copy permit none. If the target has no batch left, nothing shows who wrote its last
+// records, so the mirror may go back to its last checkpoint.
 void CopyCheck::OnCheckpointStored(const MirrorCheckpoint& checkpoint, bool is_late) {
   // The next mirror may have read the checkpoints before a late one arrives.
   const Offset noted =
@@ -168,10 +169,11 @@ void CopyCheck::OnCheckpointStored(const MirrorCheckpoint& checkpoint, bool is_l
                                         [this](const Written& written) { return IsMissing(written); });
   const Offset from = std::min(noted, checkpoint.next.source);
   const int64_t missing = CountMissing(from, copied_to());
-  if (doubled > missing && !has_compared)
+  const bool may_go_back = has_compared || (emptied_at_ == copies_.size() && checkpoint.next.source >= noted);
+  if (doubled > missing && !may_go_back)
     trace_.Report("ONCE", absl::StrCat(name_, ": a checkpoint goes back to ", checkpoint.next.source.value, " from ",
                                        copied_to().value, ", though only ", missing, " offsets are missing"));
-  else if (doubled > 0 && !has_compared && HaveAllCopiesFrom(from))
+  else if (doubled > 0 && !may_go_back && HaveAllCopiesFrom(from))
     trace_.Report("ONCE", absl::StrCat(name_, ": a checkpoint goes back to ", checkpoint.next.source.value, " from ",
                                        copied_to().value, ", though both logs have all copied records"));
   next_ = static_cast<size_t>(next - written_.begin());

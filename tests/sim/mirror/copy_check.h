@@ -44,6 +44,7 @@ class CopyCheck {
   void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);  // REQUIRES: it was appended
   void OnWrittenByOthers(size_t records) { copies_.insert(copies_.end(), records, kNone); }
   void OnCopyRemoved(Offset offset) { last_removed_copy_ = std::max(last_removed_copy_, offset); }
+  void OnAllCopiesRemoved() { emptied_at_ = copies_.size(); }
   // A group that has read the source up to `read` gets an offset of the target, before which these records are left.
   void OnGroupMoved(Offset read, Offset target, const std::vector<Offset>& left);
 
@@ -104,6 +105,7 @@ class CopyCheck {
   size_t next_ = 0;             // after the last one that was copied
   uint64_t doubles_ = 0, repaired_ = 0;
   bool may_lack_position_ = false;
+  std::optional<size_t> emptied_at_;                 // the target's end when its last batch was removed
   Offset noted_{0};                                  // of the source
   Offset last_removed_copy_;                         // of the target
   Offset start_{0};                                  // of the source's log

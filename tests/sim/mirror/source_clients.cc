@@ -65,6 +65,7 @@ void SourceClients::Start() {
     ModelLog& log = TargetLog(partition);
     log.RemoveBelow(new_start(log, log.end()));
     CheckOf(partition).OnCopyRemoved(log.start() + -1);
+    if (log.start() == log.end()) CheckOf(partition).OnAllCopiesRemoved();
   });
   spawn(options_.elect_every, [this](int32_t partition) {
     (random_.Chance({1, 2}) ? source_ : target_).BeginEpoch(partition);

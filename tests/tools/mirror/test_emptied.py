@@ -138,6 +138,17 @@ class EmptiedLogTest(TwoLeadersTestCase):
                 self.assertEqual(run.terminate(), EXIT_DONE, str(run))
                 self.verify(EXIT_DONE)
 
+    def test_deleted_records_of_another_producer_do_not_count_as_copied(self):
+        self.source.produce("orders", 0, range(COPIED))
+        self.mirror()
+        self.target.put("orders", 0, [("key", "of another producer")] * 3)
+        self.target.delete_records("orders", 0, COPIED + 3)
+        self.source.produce("orders", 0, range(COPIED, COPIED + 5))
+
+        run = self.run_mirror()
+        self.assertEqual(list(self.target.read("orders", 0).values()), list(self.source.read("orders", 0).values())[COPIED:])
+        run.wait_for_output(f"up to 3 records may be copied again from offset {COPIED}")
+
     def test_start_at_end_skips_no_record_that_the_target_has_lost(self):
         run = self.run_mirror("--start-at", "orders=end")
         self.source.produce("orders", 0, range(COPIED))

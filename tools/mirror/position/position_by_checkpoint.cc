@@ -140,7 +140,7 @@ CopiedSince CompareWithCheckpoint(const MirrorCheckpoint& checkpoint, Offset end
     }
   }
   if (more == 0) return {SinceCheckpoint::kCopied, 0};
-  if (!next) return more > 0 ? CopiedSince{SinceCheckpoint::kCopied, more} : CopiedSince{SinceCheckpoint::kLostEnd};
+  if (!next) return more > 0 ? CopiedSince{SinceCheckpoint::kDeleted, more} : CopiedSince{SinceCheckpoint::kLostEnd};
   if (next->producer_id != checkpoint.producer.producer_id || next->producer_id < 0)
     return {more > 0 ? SinceCheckpoint::kOthersWrote : SinceCheckpoint::kNoLongerCounts};
   if (next->producer_epoch > checkpoint.producer.producer_epoch) return {SinceCheckpoint::kNoLongerCounts};
@@ -236,6 +236,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
   CopiedSince since = CompareWithCheckpoint(checkpoint, target_end, next);
   switch (since.what) {
     case SinceCheckpoint::kCopied:
+    case SinceCheckpoint::kDeleted:
       position.producer.base_sequence = SequenceAfter(checkpoint.producer.base_sequence, since.count);
       break;
     case SinceCheckpoint::kJumpNotBegun: co_return std::nullopt;  // an earlier release may have copied them since
@@ -358,6 +359,15 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
   }
   const absl::StatusOr<Offset> source_start = co_await source.StartOf(from);
   if (!source_start.ok()) co_return source_start.status();
+  // If another producer wrote some of the deleted records, the count would skip as many. So what the source still has
+  // is copied again.
+  const Offset first_unproven = std::max(checkpoint.next.source, *source_start);
+  if (since.what == SinceCheckpoint::kDeleted && first_unproven < position.source_next) {
+    position.source_next = first_unproven;
+    position.last_epoch = first_unproven == checkpoint.next.source ? checkpoint.last_epoch : LeaderEpoch{-1};
+    position.is_jump = position.breaks_pairs = position.may_double = true;
+    position.duplicates_max = target_end - checkpoint.next.target;
+  }
   if (*source_end < position.source_next && position.question == OpenQuestion::kNone) {
     position.question = OpenQuestion::kSourceLostRecords;
     position.source_next = *source_end;

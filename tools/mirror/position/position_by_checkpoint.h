@@ -28,6 +28,7 @@ int64_t CountLostBefore(Offset end, const ProducerStamp& next);
 // What the target's log has behind the checkpoint.
 enum class SinceCheckpoint : uint8_t {
   kCopied,         // `count` records, copied one after the other; 0: none
+  kDeleted,        // `count` records, of which no batch is left to show who wrote them
   kLostEnd,        // the log ends before the place of the checkpoint
   kJumpNotBegun,   // records that were sent before the checkpoint; none after it
   kHasMore,        // `count` copied records, and others

@@ -327,7 +327,7 @@ class CheckpointedCopy final : public AuditedCopy {
     const auto stored = checkpoints_.find(name);
     if (stored == checkpoints_.end()) co_return absl::OkStatus();
     const CopiedSince since = CompareWithCheckpoint(stored->second, partition.copy.end, *next);
-    partition.is_foreign = since.what != SinceCheckpoint::kCopied;
+    partition.is_foreign = since.what != SinceCheckpoint::kCopied && since.what != SinceCheckpoint::kDeleted;
     if (!partition.is_foreign) partition.note().sent_to = partition.copy.end;
     if (since.what != SinceCheckpoint::kOthersWrote || (*next)->producer_id >= 0) co_return absl::OkStatus();
 

@@ -25,7 +25,7 @@ TEST(NotedPosition, TheLastBatchTellsHowManyRecordsWereCopiedSince) {
   const Case cases[] = {
       {"nothing", 300, std::nullopt, SinceCheckpoint::kCopied, 0},
       {"a killed mirror", 310, ProducerStamp{7, 2, 50}, SinceCheckpoint::kCopied, 10},
-      {"a killed mirror whose records have expired since", 310, std::nullopt, SinceCheckpoint::kCopied, 10},
+      {"records that have expired since", 310, std::nullopt, SinceCheckpoint::kDeleted, 10},
       {"sequences that began again", int64_t{300} + 2'147'483'640, ProducerStamp{7, 2, 32}, SinceCheckpoint::kCopied,
        2'147'483'640},
       {"a batch that was written twice", 320, ProducerStamp{7, 2, 50}, SinceCheckpoint::kHasMore, 10},
