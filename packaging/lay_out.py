@@ -154,7 +154,7 @@ def main() -> int:
         run(tools / "merge-fdata", "-o", work / "merged", *work.glob("profile.*"))
 
         run(tools / "llvm-bolt", program, "-o", work / "laid-out", f"-data={work / 'merged'}", *LAYOUT)
-        run(tools / "llvm-strip", "--strip-all", "--keep-section=.note.bolt_info", "-o", result, work / "laid-out")  # GNU's strip damages it
+        run(tools / "llvm-strip", "--strip-all", "-o", result, work / "laid-out")  # GNU's strip damages it
         Load(result, work / "check").run(CHECK_SECONDS)
     return 0
 

@@ -126,6 +126,10 @@ class TarsTest(LoginTestCase):
         symbols = output_of("readelf", "--wide", "--dyn-syms", *self.binaries())
         self.assertLessEqual(max(map(int, re.findall(r"@GLIBC_2\.(\d+)", symbols))), 28)
 
+    def test_the_program_for_x86_is_laid_out(self):
+        program = self.roots[0].unpacked / "bin" / "slipstream"
+        self.assertIn(" .text.cold ", output_of("readelf", "--wide", "--sections", program))
+
     def test_no_file_looks_for_anything_where_it_was_built(self):
         """On another machine that path may be anybody's."""
         for file in self.binaries():
