@@ -147,6 +147,9 @@ TEST(CGuest, AProcessMayExitWithOpenHandles) {
   std::optional<Directory> own;
   if (std::getenv(kVariable) == nullptr) {
     ::setenv(kVariable, own.emplace().path(), 1);
+    // The children exit without closing their handles, so nobody joins the threads. Races are still reported.
+    const char* const options = std::getenv("TSAN_OPTIONS");
+    ::setenv("TSAN_OPTIONS", (std::string(options == nullptr ? "" : options) + " report_thread_leaks=0").c_str(), 1);
     ASSERT_EQ(
         std::system("cd \"$SLIPSTREAM_TEST_EXITS\" && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 "
                     "-nodes -keyout key.pem -out ca.pem -subj /CN=broker -addext subjectAltName=IP:127.0.0.1 "
