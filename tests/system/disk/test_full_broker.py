@@ -10,10 +10,20 @@ from tests.system.disk.harness import DiskTestCase
 from tests.system.disk.reserved_room import has_unused_room
 
 LARGE = [("key", "x" * 20_000)]
+NO_SHRINKS = ("--property", "replica.lag.time.max.ms=600000", "--property", "broker.session.timeout.ms=60000")
 
 
 class FullBrokerTest(DiskTestCase):
     generate = "t:1:1M"
+
+    def start_brokers(self, controllers_dir, second_dir, flags):
+        first = self.lead(controllers_dir, "--controller", *flags)
+        self.addCleanup(first.kill)
+        second = self.lead(second_dir, "--join", first.address, "--broker-id", 2, *flags)
+        self.addCleanup(second.kill)
+        first.wait_for_output("broker 2 is alive")
+        self.brokers = {1: first, 2: second}
+        self.client = Client(first.address)
 
     def create(self, topic, replicas):
         assignment = array([int32(0) + array([int32(broker) for broker in replicas])])
@@ -30,13 +40,7 @@ class FullBrokerTest(DiskTestCase):
 
     def test_replicas_give_way_and_come_back(self):
         disk = self.new_disk("broker", 48)
-        no_shrinks = ("--property", "replica.lag.time.max.ms=600000", "--property", "broker.session.timeout.ms=60000")
-        first = self.lead(self.work / "first", "--controller", *no_shrinks)
-        second = self.lead(disk.path / "second", "--join", first.address, "--broker-id", 2, *no_shrinks)
-        self.addCleanup(second.kill)
-        first.wait_for_output("broker 2 is alive")
-        self.brokers = {1: first, 2: second}
-        self.client = Client(first.address)
+        self.start_brokers(self.work / "first", disk.path / "second", NO_SHRINKS)
         shared = {"led": [2, 1], "followed": [1, 2]}
         for topic, replicas in shared.items():
             self.create(topic, replicas)
@@ -59,13 +63,7 @@ class FullBrokerTest(DiskTestCase):
 
     def test_log209_a_quiet_follower_gives_its_reserved_blocks_to_a_busy_one(self):
         disk = self.new_disk("follower", 320)
-        first = self.lead(self.work / "leader-of-both", "--controller", *LONG_SESSIONS)
-        self.addCleanup(first.kill)
-        second = self.lead(disk.path / "second", "--join", first.address, "--broker-id", 2, *LONG_SESSIONS)
-        self.addCleanup(second.kill)
-        first.wait_for_output("broker 2 is alive")
-        self.brokers = {1: first, 2: second}
-        self.client = Client(first.address)
+        self.start_brokers(self.work / "leader-of-both", disk.path / "second", LONG_SESSIONS)
         for topic in "quiet", "busy":
             self.create(topic, [1, 2])
         self.client.set("quiet", "segment.bytes", 1_100_000)
@@ -84,14 +82,7 @@ class FullBrokerTest(DiskTestCase):
 
     def test_the_controller_elects_and_configures_on_a_full_disk(self):
         disk = self.new_disk("controller", 48)
-        no_shrinks = ("--property", "replica.lag.time.max.ms=600000", "--property", "broker.session.timeout.ms=60000")
-        first = self.lead(disk.path / "first", "--controller", *no_shrinks)
-        self.addCleanup(first.kill)
-        second = self.lead(self.work / "with-room", "--join", first.address, "--broker-id", 2, *no_shrinks)
-        self.addCleanup(second.kill)
-        first.wait_for_output("broker 2 is alive")
-        self.brokers = {1: first, 2: second}
-        self.client = Client(first.address)
+        self.start_brokers(disk.path / "first", self.work / "with-room", NO_SHRINKS)
         topics = [f"t{number}" for number in range(40)]  # their changes need more than one block of the disk
         for topic in topics:
             self.create(topic, [1, 2])
