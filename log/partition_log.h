@@ -229,7 +229,8 @@ class PartitionLog {
   // Returns the files of deleted segments that may leave the disk: file.delete.delay.ms after the first call that saw
   // them (LOG-58). The caller removes them.
   DeletedFiles TakeDeletedFiles(Timestamp now);
-  bool HasFilesToRemove(Timestamp now);  // counts as such a call, but leaves the files here
+  bool HasFilesToRemove(Timestamp now);                         // counts as such a call, but leaves the files here
+  bool has_deleted_files() const { return !deleted_.empty(); }  // whether they are due or not
   // Returns when a broker should begin a FlushSealed, or a removal of files. It is `now` while the disk has little
   // room.
   std::chrono::steady_clock::time_point BookBackgroundWork(std::chrono::steady_clock::time_point now);

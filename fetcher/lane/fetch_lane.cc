@@ -80,6 +80,7 @@ asio::awaitable<void> FetchLane::RunRounds() {
     if (maintenance_.Due()) co_await maintenance_.MaintainSomeLogs();
     maintenance_.CheckRecoveryBudgets();
     maintenance_.CheckReservedRoom();
+    maintenance_.RemoveDueFiles();
     if (maintenance_.TimedFlushesDue()) maintenance_.StartTimedFlushes(WhenFlushed());
     CompactSomeLogs();
 

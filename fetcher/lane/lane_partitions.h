@@ -11,6 +11,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "fetcher/lane/followed_partition.h"
@@ -44,10 +45,13 @@ class LanePartitions {
   const ByName& by_name() const { return by_name_; }
   std::vector<TopicPartition> SortedNames() const;  // so that every run has the same order
 
-  // Publishes the offsets of its log to other threads.
+  // Call when its log has changed. Publishes the offsets to other threads.
   void Publish(FollowedPartition& partition) {
     if (!partition.disk.is_truncating) partition.progress().Publish(partition.log(), config_.flush_mode);
+    if (partition.log().has_deleted_files()) with_deleted_files_.insert(partition.name());
   }
+  // Partitions whose logs had files of deleted segments when they were published. Some may have left the lane.
+  std::set<TopicPartition>& with_deleted_files() { return with_deleted_files_; }
 
   // --- state
   // Includes it in fetch requests, from its log end offset.
@@ -137,6 +141,7 @@ class LanePartitions {
   FetchSession session_;
   PartitionQueues queues_;
   std::vector<FollowedPartition*> delayed_;  // waiting for WakeDelayed; each is listed once
+  std::set<TopicPartition> with_deleted_files_;
   ThrottledPartitions throttled_;
   ResponseSize response_size_;
   ResponseLimit response_limit_;

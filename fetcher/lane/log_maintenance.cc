@@ -17,12 +17,17 @@ constexpr std::chrono::milliseconds kMaintenancePerTurn{2};
 constexpr std::chrono::milliseconds kMaintenancePerIdleRound{100};
 constexpr std::chrono::milliseconds kFlushCheckInterval{100};  // for logs with a flush.ms
 constexpr std::chrono::milliseconds kBudgetCheckInterval{500};
+constexpr std::chrono::milliseconds kRemovalCheckInterval{500};  // for logs with files of deleted segments
 
 // A truncation and a removal wait for the partition's jobs, and must not find new ones.
 bool MayBeMaintained(const FollowedPartition* partition) {
   if (partition == nullptr) return false;
   const DiskUse& disk = partition->disk;
   return !disk.is_truncating && !disk.next_truncation && !disk.is_released;
+}
+
+bool IsUnused(const FollowedPartition& partition) {
+  return partition.disk.jobs == 0 && !partition.log().has_paused_work();
 }
 
 }  // namespace
@@ -61,8 +66,7 @@ void LogMaintenance::MaintainNextInBackground() {
 void LogMaintenance::Maintain(FollowedPartition& partition) {
   partition.maintained_at = config_.clock->Now();
   const Timestamp time = config_.clock->WallTime();
-  const bool is_unused =
-      partitions_.jobs().in_background() && partition.disk.jobs == 0 && !partition.log().has_paused_work();
+  const bool is_unused = partitions_.jobs().in_background() && IsUnused(partition);
   if (is_unused && !partition.log().MaintenanceDue(time)) return OnMaintained(partition, time);
 
   const auto maintain = [this, &partition, time] {
@@ -215,6 +219,26 @@ void LogMaintenance::CheckReservedRoom() {
   next_room_check_ = now + kBudgetCheckInterval;
   for (const auto& [name, partition] : partitions_.by_name())
     if (partition->log().HoldsRoomThatIsShort()) to_maintain_.push_back(name);
+}
+
+void LogMaintenance::RemoveDueFiles() {
+  std::set<TopicPartition>& names = partitions_.with_deleted_files();
+  if (names.empty() || run_.over()) return;
+  const TimePoint now = config_.clock->Now();
+  if (now < next_removal_check_) return;
+
+  next_removal_check_ = now + kRemovalCheckInterval;
+  const Timestamp time = config_.clock->WallTime();
+  std::erase_if(names, [&](const TopicPartition& name) {
+    FollowedPartition* const partition = partitions_.Find(name);
+    if (partition == nullptr) return true;
+
+    // A running job, such as a swap of compaction, may still need the files.
+    PartitionLog& log = partition->log();
+    if (MayBeMaintained(partition) && IsUnused(*partition) && log.HasFilesToRemove(time))
+      deleter_.Start(log, log.TakeDeletedFiles(time));
+    return !log.has_deleted_files();
+  });
 }
 
 // A running fsync may miss the newest records. The next write checks again whether they need a flush.

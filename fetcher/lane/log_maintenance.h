@@ -57,6 +57,9 @@ class LogMaintenance {
   void CheckRecoveryBudgets();
   // Makes maintenance due for quiet logs with reserved blocks, while their log dir is short of room.
   void CheckReservedRoom();
+  // Removes the files of deleted segments once file.delete.delay.ms is over. The next retention check may be minutes
+  // away.
+  void RemoveDueFiles();
   bool IsFlushing(const PartitionLog& log) const;
   // Call when an fsync of the log has ended, in the lane that has the partition now.
   void OnFlushed(FollowedPartition& partition, const absl::Status& flushed);
@@ -107,6 +110,7 @@ class LogMaintenance {
   TimePoint next_budget_check_ = TimePoint::min();
   std::set<std::shared_ptr<const ReservedRoom>> rooms_;  // likewise
   TimePoint next_room_check_ = TimePoint::min();
+  TimePoint next_removal_check_ = TimePoint::min();
   bool is_maintaining_ = false;  // a job applies retention
   bool has_compacted_ = false;   // the next result of PollCompaction
 };

@@ -44,8 +44,8 @@ void SegmentFileDeleter::Run() {
 asio::awaitable<void> SegmentFileDeleter::DeleteAll() {
   constexpr size_t kPausedBacklogMax = 64;  // logs
   while (!waiting_.empty()) {
-    current_ = std::move(waiting_.back());
-    waiting_.pop_back();
+    current_ = std::move(waiting_.front());
+    waiting_.pop_front();
     if (queue_.serves_clients() && waiting_.size() < kPausedBacklogMax) {
       const Clock::TimePoint now = run_.clock().Now(), booked = current_.log->BookBackgroundWork(now);
       if (booked > now) co_await pause_.For(booked - now);

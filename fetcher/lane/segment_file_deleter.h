@@ -2,7 +2,7 @@
 // take the disk seconds.
 #pragma once
 
-#include <vector>
+#include <deque>
 
 #include "fetcher/fetch_events.h"
 #include "fetcher/lane/lane_run.h"
@@ -38,7 +38,7 @@ class SegmentFileDeleter {
   LaneRun& run_;
   FetchEvents& events_;
   InterruptibleSleep pause_;
-  std::vector<Deletion> waiting_;
+  std::deque<Deletion> waiting_;  // the oldest first
   Deletion current_;
   bool running_ = false;
 };

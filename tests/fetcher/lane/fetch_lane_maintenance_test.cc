@@ -79,6 +79,34 @@ TEST_F(FetchLaneMaintenanceTest, Log58_FilesLeaveTheDiskWhileThePartitionIsFetch
   ServeUntil([this] { return Deleted(kP0) == 0; });
 }
 
+TEST_F(FetchLaneMaintenanceTest, Log58_FilesLeaveTheDiskAfterTheirDelayWithoutARetentionCheck) {
+  log_config_.file_delete_delay = std::chrono::seconds(60);
+  log_config_.retention_ms = std::chrono::milliseconds(-1);
+  config_.retention_check_interval = std::chrono::hours(24 * 365);
+  FillOld(kP0);
+  clock_.look_takes = std::chrono::seconds(1);
+  StartWith({kP0});
+  const ScriptedFetch raised{.partitions = {{.partition = kP0, .high_watermark = 10, .log_start_offset = 9}}};
+  ServeUntil([this] { return Log(kP0).segment_count() == 1; }, raised);
+  const size_t deleted = Deleted(kP0);
+  ASSERT_GE(deleted, 9u);
+
+  // The first look at the files starts their delay.
+  const auto serve_beyond_next_look = [&] {
+    for (int i = 0; i < 3; ++i) {
+      clock_.WallTime();
+      Serve(raised);
+    }
+  };
+  serve_beyond_next_look();
+  clock_.now = Timestamp{59'999};
+  serve_beyond_next_look();
+  EXPECT_EQ(Deleted(kP0), deleted);
+
+  clock_.now = Timestamp{60'000};
+  ServeUntil([this] { return Deleted(kP0) == 0; }, raised);
+}
+
 TEST_F(FetchLaneMaintenanceTest, Log58_AStopWaitsForOneRemovalAndTheLogHasTheOthersBack) {
   log_config_.file_delete_delay = std::chrono::milliseconds(0);
   AsyncEvent gate(io_.get_executor());
