@@ -47,7 +47,7 @@ def build_program(*packages: str) -> None:
 
 def is_laid_out(path: pathlib.Path) -> bool:
     """Returns true if BOLT has ordered the program's code by a profile."""
-    return path.is_file() and b".note.bolt_info" in path.read_bytes()
+    return path.is_file() and b".bolt.org.text" in path.read_bytes()
 
 
 def describe_program(path: pathlib.Path) -> str:

@@ -4,6 +4,7 @@ import pathlib
 import re
 import tempfile
 
+from bench.compare.comparison import is_laid_out
 from tests.packaging.release.bare_root import BUILD, PROCESSORS, TESTS, BareRoot, output_of, put
 from tests.support.ports import free_port_range
 from tests.support.program_runs import EXIT_AUTHENTICATION, EXIT_DONE
@@ -129,6 +130,7 @@ class TarsTest(LoginTestCase):
     def test_the_program_for_x86_is_laid_out(self):
         program = self.roots[0].unpacked / "bin" / "slipstream"
         self.assertIn(" .text.cold ", output_of("readelf", "--wide", "--sections", program))
+        self.assertTrue(is_laid_out(program), "the benchmarks would not name the layout")
 
     def test_no_file_looks_for_anything_where_it_was_built(self):
         """On another machine that path may be anybody's."""
