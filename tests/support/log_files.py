@@ -70,9 +70,9 @@ def copied_end_offsets(log_dir, topic):
 
 
 def directory_bytes(path):
-    """Of the .log files below it, some of which may be deleted meanwhile."""
+    """Of the .log files below it. Files and directories may be deleted or renamed meanwhile."""
     size = 0
-    for file in pathlib.Path(path).rglob("*.log"):
+    for file in (pathlib.Path(directory, name) for directory, _, names in os.walk(path) for name in names if name.endswith(".log")):
         try:
             size += file.stat().st_size
         except FileNotFoundError:
