@@ -17,7 +17,7 @@ from bench.compare.replication import embedders, floor, java
 from bench.compare.replication.curve import MB_PER_SECOND
 from bench.compare.replication.fetchers import FETCHERS
 from bench.compare.replication.results import LONGEST, P99, P99_RANGE, STALLED
-from bench.compare.replication.sustained import DISK_SHARE, HALF, HIGHEST
+from bench.compare.replication.sustained import DELETED, DISK_SHARE, HALF, HIGHEST, HIGHEST_SECONDS
 from bench.compare.warm_mirror_maker import MIRROR_MAKER, TUNING
 
 
@@ -169,10 +169,10 @@ def beside_bare(results: Results) -> str:
 
 
 def sustained(results: Results) -> str:
-    rows = [[shape, brokers(results, shape, who), *results.cells(["MB/s", DISK_SHARE], shape, who), *latencies(results, shape, who),
+    rows = [[shape, brokers(results, shape, who), *results.cells(["MB/s", DISK_SHARE, DELETED], shape, who), *latencies(results, shape, who),
              *results.cells(["CPU %", "JIT %"], shape, who)] for shape in (HIGHEST, HALF) for who in LOADED_BROKERS]
-    return section("replication", "24 partitions, batches of 16 KB, four producers. Each rate and p99 covers 60 seconds; median of 3.",
-                   ["load", "brokers", "MB/s", "% of the disk", *LATENCIES, "% CPU", "JIT %"], rows, text_columns=2)
+    caption = f"24 partitions, batches of 16 KB, four producers. The highest rate covers {HIGHEST_SECONDS} seconds, and each p99 60; median of 3."
+    return section("replication", caption, ["load", "brokers", "MB/s", DISK_SHARE, DELETED, *LATENCIES, "% CPU", "JIT %"], rows, text_columns=2)
 
 
 def curve(results: Results) -> str:

@@ -1,4 +1,4 @@
-"""Three brokers under load for a minute, so that the kernel writes to the disk while they roll segments and delete old ones.
+"""Three brokers under load for a minute or more, so that the kernel writes to the disk while they roll segments and delete old ones.
 
 `lead` and Kafka take turns. The disk's limit is the rate of `dd oflag=direct`, and the three replicas share that disk.
 """
@@ -21,13 +21,15 @@ from bench.compare.replication.loads import Topic
 from bench.compare.replication.measuring import DELAYS, measure_delays, measure_rate
 from bench.compare.replication.producers import flood, steady
 from bench.compare.replication.results import P99, P99_RANGE, Figures, Row
-from bench.compare.replication.rolling import check_unlinked, rolling_settings
+from bench.compare.replication.rolling import check_unlinked, rolling_settings, stored_bytes
 from bench.compare.replication.starters import lead_cluster
 from bench.compare.replication.trial import KAFKA, LEAD, Case, Trial
 
 HIGHEST, HALF = SHAPES = ("highest rate", "half of Kafka's highest rate")
 DISK_SHARE = "% of the disk"
+DELETED = "% deleted"  # of the written bytes, when the load ends
 SECONDS = 60
+HIGHEST_SECONDS = 80  # on a saturated disk, a broker may need a minute to unlink its first segment
 PARTITIONS, REPLICAS, BATCH_RECORDS = 24, 3, 16
 # For both loads. A request has one batch for each of a broker's 8 partitions, so a single producer could fall behind the fixed rate.
 PRODUCERS = 4
@@ -62,12 +64,18 @@ class Contender:
     def highest_rate(self, seconds: float, disk_rate: float, expected_rate: float) -> Figures:
         with self._new_topic(seconds, expected_rate) as topic:
             figures = measure_rate(self._cluster, flood(topic, batch_of(BATCH_RECORDS), 8, PRODUCERS), self._trial.seconds(seconds))
+            figures[DELETED] = self._deleted_percent(topic, figures["MB/s"], seconds)
         return figures | {DISK_SHARE: 100 * REPLICAS * figures["MB/s"] / disk_rate}
 
     def fixed_rate(self, seconds: float, mb_per_second: float) -> Figures:
         batches_per_second = mb_per_second * MB / len(batch_of(BATCH_RECORDS))
         with self._new_topic(seconds, mb_per_second) as topic:
-            return measure_delays(self._cluster, topic, steady(topic, batches_per_second, BATCH_RECORDS, PRODUCERS), self._trial.pause(seconds))
+            figures = measure_delays(self._cluster, topic, steady(topic, batches_per_second, BATCH_RECORDS, PRODUCERS), self._trial.pause(seconds))
+            return figures | {DELETED: self._deleted_percent(topic, figures["MB/s"], seconds)}
+
+    def _deleted_percent(self, topic: Topic, mb_per_second: float, seconds: float) -> float:
+        written = REPLICAS * mb_per_second * MB * self._trial.seconds(seconds)
+        return max(0, 100 * (1 - stored_bytes(self._cluster, topic) / written))
 
     @contextlib.contextmanager
     def _new_topic(self, seconds: float, mb_per_second: float) -> Iterator[Topic]:
@@ -89,7 +97,7 @@ def run(trial: Trial, kafka: Cluster) -> None:
         expected = SUSTAINED_SHARE * min(warm_up()["MB/s"], disk_rate / REPLICAS)
 
         # The second shape needs Kafka's highest rate.
-        rounds = {who: functools.partial(each.highest_rate, SECONDS, disk_rate, expected) for who, each in contenders.items()}
+        rounds = {who: functools.partial(each.highest_rate, HIGHEST_SECONDS, disk_rate, expected) for who, each in contenders.items()}
         measure_tuned(dataclasses.replace(trial, shapes=SHAPES), kafka, HIGHEST, rounds, "MB/s",
                       functools.partial(contenders[KAFKA].highest_rate, TRY_SECONDS, disk_rate, expected))
 
@@ -98,5 +106,5 @@ def run(trial: Trial, kafka: Cluster) -> None:
         measure_tuned(trial, kafka, HALF, rounds, P99, functools.partial(contenders[KAFKA].fixed_rate, TRY_SECONDS, half))
 
 
-CASE = Case("sustained", "three replicas, acks=all, 24 partitions, batches of 16 KB, for a minute with retention", run, SHAPES,
-            ("MB/s", DISK_SHARE, *DELAYS, *P99_RANGE, "CPU %", "JIT %", FETCHERS), contenders=(LEAD, KAFKA), kinds=(LEAD, KAFKA))
+CASE = Case("sustained", "three replicas, acks=all, 24 partitions, batches of 16 KB, with retention", run, SHAPES,
+            ("MB/s", DISK_SHARE, DELETED, *DELAYS, *P99_RANGE, "CPU %", "JIT %", FETCHERS), contenders=(LEAD, KAFKA), kinds=(LEAD, KAFKA))
