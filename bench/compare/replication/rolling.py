@@ -28,7 +28,10 @@ def stored_bytes(cluster: Cluster, topic: Topic) -> int:
 
 
 def check_unlinked(cluster: Cluster, topic: Topic, seconds: float, roll_seconds: float = ROLL_SECONDS) -> None:
-    """Fails unless each broker has unlinked a segment as a leader and as a follower, during a load of `seconds`. A shorter load only shows that the case runs."""
+    """Fails unless each broker has unlinked a segment as a leader and as a follower, during a load of `seconds`.
+
+    A shorter load only shows that the case runs.
+    """
     if seconds < UNLINKED_AFTER_ROLLS * roll_seconds:
         return
 
