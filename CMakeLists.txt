@@ -1,4 +1,5 @@
-cmake_minimum_required(VERSION 3.25)
+# The Debian packages and the image use the system's C++ library, so Debian's own compiler and CMake must be able to build them.
+cmake_minimum_required(VERSION 3.25...4.4)
 file(STRINGS include/slipstream/version.h version REGEX "define SLIPSTREAM_VERSION_[A-Z]+ [0-9]+$")
 string(REGEX MATCHALL "[0-9]+" version "${version}")
 list(JOIN version "." version)
@@ -13,9 +14,10 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR AND NOT CMAKE_BUILD_TYPE A
 endif()
 project(slipstream VERSION ${version} LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)  # the installed headers need only C++20
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 if(PROJECT_IS_TOP_LEVEL)  # a host project would get a file with our sources only
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 endif()
@@ -48,6 +50,7 @@ add_library(slipstream_options INTERFACE)
 target_link_libraries(slipstream_options INTERFACE slipstream_uses::headers)
 target_compile_options(slipstream_options INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wunused-result -Wno-missing-field-initializers
+  -Wno-cpp  # Debian's Abseil includes <ciso646>, which has a #warning since C++20
   -fstack-protector-strong
   -fno-lto  # cmake/public_libraries.cmake can hide symbols only in machine code
   # For embedders who build a shared library, such as a Python module. Their process has room for our few thread-local bytes.

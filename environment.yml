@@ -4,14 +4,14 @@ channels:
   - conda-forge
 dependencies:
   # The build
-  - gxx
-  - clangxx  # with lld, for the preset quick
+  - gxx>=16
+  - clangxx>=22  # with lld, for the preset quick
   - lld
-  - cmake>=3.25
+  - cmake>=4.4
   - ninja
   - ccache
   - pkg-config
-  - python>=3.11
+  - python>=3.15
   # The program and the library
   - libboost-headers>=1.81
   - libabseil
@@ -34,8 +34,7 @@ dependencies:
   - gtest
   - gmock
   - benchmark
-  - cryptography
   - git
   - kafkacat
-  - openjdk>=17
+  - openjdk>=25
   - maven

@@ -18,12 +18,7 @@ program_and_kafka() {  # VERSION...
 install_kubernetes() {
   local home=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/kubernetes
   [[ -x $home/bin/kube-apiserver ]] || micromamba create -y -q -p "$home" -c conda-forge kubernetes-helm kubernetes-server kubernetes-client etcd
-  PATH=$PATH:$home/bin
-}
-install_rust() {  # Debian 12's Rust is too old for the crate
-  local home=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/rust
-  [[ -x $home/bin/cargo ]] || micromamba create -y -q -p "$home" -c conda-forge rust
-  export PATH=$PATH:$home/bin CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc
+  PATH=$home/bin:$PATH  # before the older etcd of scripts/setup
 }
 build_older() {  # COMMIT
   [[ -z ${SLIPSTREAM_OLDER:-} ]] || return 0
@@ -34,7 +29,7 @@ build_older() {  # COMMIT
   export SLIPSTREAM_OLDER=$tree/build/release/slipstream
 }
 
-# the whole tables and client suites of which --all runs a sample, most of them on real Kafka; -R selects some; needs Go 1.26
+# the whole tables and client suites of which --all runs a sample, most of them on real Kafka; -R selects some; needs Go 1.27
 part_tables() {
   setup test
   install_kafka 2.4.1
@@ -118,7 +113,7 @@ part_judges() {
 }
 
 # what running clients of three libraries do when a name moves to a promoted link's target;
-# needs user namespaces and Go 1.26
+# needs user namespaces and Go 1.27
 part_dns() {
   setup test
   program_and_kafka 4.1.0 4.4.0
@@ -133,7 +128,7 @@ part_jobs() {
 }
 
 # an application with Avro, a group and transactions moves by the guide between two clusters with ACLs, by a
-# mirror and by a link; needs Go 1.26
+# mirror and by a link; needs Go 1.27
 part_move() {
   setup test
   program_and_kafka 4.1.0
@@ -200,7 +195,7 @@ part_restores() {
   SLIPSTREAM_RESTORE_HISTORIES=50 unittest tests.tools.restore.test_model
 }
 
-# 5,000 versions of schemas are copied through kills and 429s, and a link promotes with schemas; needs Go 1.26
+# 5,000 versions of schemas are copied through kills and 429s, and a link promotes with schemas; needs Go 1.27
 part_schemas() {
   setup test
   program_and_kafka 4.1.0
@@ -235,10 +230,9 @@ part_chart() {
 }
 
 # the tars of scripts/release work with nothing but glibc 2.28, arm64 under qemu; its deb and rpm install;
-# C, C++ and Rust link its library; needs root and micromamba
+# C, C++ and Rust link its library; needs root, micromamba and Rust 1.100
 part_release() {
   scripts/release
-  command -v cargo > /dev/null || install_rust
   setup kafka logins
   install_kafka 4.1.0
   unittest tests/packaging/release/test_*.py

@@ -5,6 +5,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 conda_prefix=$root/build/conda
 conda_marker=$conda_prefix/environment.yml  # a copy of what was installed
 conda_cache=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/conda
+python_tools=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/python-tools-4
 
 has() {  # PROGRAM...
   local program
@@ -16,6 +17,7 @@ setup() {  # GROUP...
   "$root/scripts/setup" "$@"
   export SLIPSTREAM_SETUP_HAS_RUN=1  # so that it says only once that it cannot install
   use_conda
+  [[ ! -e $python_tools/complete || $PATH == *"$python_tools/bin:"* ]] || export PATH=$python_tools/bin:$PATH
 }
 
 conda_program() { command -v micromamba || command -v mamba || command -v conda; }
@@ -50,10 +52,10 @@ use_conda() {
 
 # Prints the clang for the preset quick. An installed clang may still lack its linker, or the C++ library of the g++ that it has chosen.
 quick_clang() {
-  local clang candidates=(clang++-19 clang++) program=$'#include <version>\nstatic_assert(__clang_major__ >= 19);\nint main() {}'
+  local clang candidates=(clang++-22 clang++) program=$'#include <version>\nstatic_assert(__clang_major__ >= 22);\nint main() {}'
   [[ ! -e $conda_marker ]] || candidates=(clang++)
   for clang in "${candidates[@]}"; do
-    if "$clang" -std=c++20 "-fuse-ld=${clang/clang++/lld}" -x c++ -o /dev/null - <<< "$program" 2> /dev/null; then
+    if "$clang" -std=c++23 "-fuse-ld=${clang/clang++/lld}" -x c++ -o /dev/null - <<< "$program" 2> /dev/null; then
       echo "$clang"
       return
     fi

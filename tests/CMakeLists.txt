@@ -15,7 +15,14 @@
 #   tests/FOLDER  each folder of its path: a test in tests/tools/mirror has one label for tools and one for mirror
 #
 # Plain ctest sees the plain tests that need no JVM. With `-C all` it sees those of --all, and with `-C long` every test.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+cmake_minimum_required(VERSION 4.4)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
+
+# The environment that scripts/setup installs has cryptography, which Debian's package gives only to Debian's Python.
+execute_process(COMMAND ${PROJECT_SOURCE_DIR}/scripts/setup --tools OUTPUT_VARIABLE tools OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(EXISTS ${tools}/python)
+  set(Python3_EXECUTABLE ${tools}/python)
+endif()
 
 # The time limits end a test that hangs. They leave room for a machine that is busy with other work.
 set(cxx_test_seconds 900)

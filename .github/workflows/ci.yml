@@ -33,11 +33,12 @@ jobs:
           fetch-depth: 0  # scripts/tidy examines the files of the last day's commits
       - uses: actions/setup-go@v7  # the client suites need a newer Go than Debian 12 has
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@v3  # the tests install MinIO with it
         with:
           init-shell: none
+      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
       - name: Compiler cache, Kafka and Python tools
         uses: actions/cache@v6
         with:
@@ -66,6 +67,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3  # the tests install MinIO with it
         with:
           init-shell: none
+      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
       - run: git config --global --add safe.directory "$PWD" && scripts/test --unit
 
   ubuntu-24:

@@ -44,11 +44,12 @@ jobs:
           fetch-depth: 0  # some parts build an older commit
       - uses: actions/setup-go@v7  # the newest franz-go needs a newer Go than Debian 12 has
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
       - name: Compiler cache, Kafka and the fuzzers' inputs
         uses: actions/cache@v6
         with:

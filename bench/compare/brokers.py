@@ -85,7 +85,7 @@ class Broker:
             client.log_in(self.login.user, self.login.password)
         return client
 
-    def at(self, host: str, port: int) -> "Broker":
+    def at(self, host: str, port: int) -> Broker:
         """Returns the same broker with another of its listeners."""
         return Broker(host, port, self.log_dir, self.pid, self.login)
 

@@ -2,14 +2,11 @@
 
 import statistics
 from collections.abc import Sequence
-from typing import TypeVar
 
 from bench.compare.comparison import note, report
 
-Item = TypeVar("Item")
 
-
-def in_turn(items: Sequence[Item], round_number: int) -> Sequence[Item]:
+def in_turn[Item](items: Sequence[Item], round_number: int) -> Sequence[Item]:
     """Reverses the order in every second round, so that a machine that gets faster with time favours none."""
     return items[::-1] if round_number % 2 else items
 

@@ -1,10 +1,10 @@
 module slipstream.example/go-broker
 
-go 1.26.0
+go 1.27
 
 require (
-	github.com/twmb/franz-go v1.22.4
-	github.com/twmb/franz-go/pkg/kmsg v1.15.2
+	github.com/twmb/franz-go v1.22.6
+	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	slipstream.example/slipstream v0.0.0
 )
 

@@ -8,6 +8,5 @@ if(NOT SLIPSTREAM_SANITIZE)
 endif()
 
 # With the parser of PromQL and the promtool that scripts/setup installs. Only real brokers have the consumer groups that some metrics are about.
-execute_process(COMMAND ${PROJECT_SOURCE_DIR}/scripts/setup --tools OUTPUT_VARIABLE tools OUTPUT_STRIP_TRAILING_WHITESPACE)
 slipstream_python_test(packaging_monitoring 30 PYTHON ${tools}/python MODULES test_alerts test_monitoring LABELS kafka all
   ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.4.0)

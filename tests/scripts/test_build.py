@@ -23,7 +23,7 @@ STUBS = {
                             target_link_libraries(host PRIVATE slipstream::replicas)""",
 }
 OF_REPLICAS = {"log", "throttle", "session", "fetcher", "broker", "settings", "decisions", "embed_replicas", "embed_records", "embed_table"}
-CLANG = ("-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld-19")
+CLANG = ("-DCMAKE_CXX_COMPILER=clang++-22", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld-22")
 
 
 def copy_or_empty(source, target):
@@ -62,7 +62,7 @@ class BuildTest(unittest.TestCase):
     def test_a_host_with_lto_builds_only_what_it_links(self):
         self.assert_host_works("-DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON")
 
-    @unittest.skipUnless(shutil.which("clang++-19") and shutil.which("ld.lld-19"), "needs clang 19 and its linker")
+    @unittest.skipUnless(shutil.which("clang++-22") and shutil.which("ld.lld-22"), "needs clang 22 and its linker")
     def test_a_host_builds_with_clang_and_lld(self):
         for flags in (), ("-DCMAKE_CXX_FLAGS=-flto=thin",):
             with self.subTest(flags):

@@ -75,22 +75,22 @@ class QuickBuildTest(unittest.TestCase):
     def run_setup(self, argument, stand_ins):
         """Only clang and its linker are missing."""
         work = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        without_clang = {"dpkg-query": 'for name; do [[ $name == *-19 ]] || echo "$name installed"; done'}
+        without_clang = {"dpkg-query": 'for name; do [[ $name == *-22 ]] || echo "$name installed"; done'}
         return run_among(work, STAND_INS | without_clang | stand_ins, [argument], boost=108100)
 
     def test_it_installs_clang_only_where_apt_offers_it(self):
-        for policy, installs in ("Candidate: 19.1.7", True), ("Candidate: (none)", False), ("", False):
+        for policy, installs in ("Candidate: 22.1.8", True), ("Candidate: (none)", False), ("", False):
             with self.subTest(policy):
                 _, asked = self.run_setup("quick", {"apt-cache": f'echo "{policy}"'})
-                self.assertEqual("clang-19 lld-19" in asked, installs)
+                self.assertEqual("clang-22 lld-22" in asked, installs)
 
     def test_a_failed_installation_of_clang_is_no_error(self):
-        run, _ = self.run_setup("quick", {"apt-cache": "echo Candidate: 19.1.7", "apt-get": "exit 100"})
-        self.assertIn("continuing without clang-19", run.stderr)
+        run, _ = self.run_setup("quick", {"apt-cache": "echo Candidate: 22.1.8", "apt-get": "exit 100"})
+        self.assertIn("continuing without clang-22", run.stderr)
 
     def test_without_a_working_clang_the_preset_is_release(self):
         for clang, preset in ("exit 0", "quick\n"), ("exit 1", "release\n"):
-            run, _ = self.run_setup("--quick-preset", {"clang++-19": clang})
+            run, _ = self.run_setup("--quick-preset", {"clang++-22": clang})
             self.assertEqual(run.stdout, preset)
 
     def test_a_clang_without_a_version_in_its_name_will_do(self):
@@ -127,7 +127,7 @@ class WithoutAptTest(unittest.TestCase):
             with self.subTest(conda):
                 self.setUp()
                 _, asked = self.run_setup(group, tools | {conda: self.CONDA})
-                self.assertRegex(asked, f"^create .*--prefix {self.work}/build/conda --override-channels --channel conda-forge gxx .* maven\n$")
+                self.assertRegex(asked, f"^create .*--prefix {self.work}/build/conda --override-channels --channel conda-forge gxx>=16 .* maven\n$")
                 self.assertEqual([path.name for path in (self.work / "home").iterdir()], [".cache"])
 
     def test_conda_runs_again_only_for_a_changed_list(self):

@@ -7,7 +7,6 @@ import pathlib
 import socket
 import ssl
 import subprocess
-import unittest
 import urllib.parse
 
 from tests.support.ports import free_port_range
@@ -77,8 +76,6 @@ class Srfake(Registry):
     """franz-go's model of Confluent's registry. `test` is a ProgramTestCase, or such a class."""
 
     def __init__(self, test, mode=None, certificates=None):
-        if not (installed() / "srfake").exists():
-            raise unittest.SkipTest("srfake needs Go 1.26")
         address, tls = f"127.0.0.1:{free_port_range(1)}", None
         if certificates:
             tls = ssl.create_default_context(cafile=certificates / "ca.pem")

@@ -41,7 +41,7 @@ class Job(NamedTuple):
         needs_kafka = KAFKA in self.who or self.who[0] in self.case.contenders
         return needs_kafka and self.case.brokers == SHARED_BROKERS and not self.case.own_cluster
 
-    def by_cluster(self) -> list["Job"]:
+    def by_cluster(self) -> list[Job]:
         groups = [[who] for who in self.who if who not in self.case.contenders] + [[who for who in self.case.contenders if who in self.who]]
         shapes: dict[int, list[str]] = {}  # by the number of brokers
         for shape in self.shapes:

@@ -31,7 +31,7 @@ Round = Callable[[], Figures]
 class Case:
     name: str
     title: str
-    run: Callable[["Trial", Cluster], None]
+    run: Callable[[Trial, Cluster], None]
     shapes: Sequence[str]
     columns: Sequence[str]
     brokers: int = 3
@@ -68,7 +68,7 @@ class Trial:
     def wants(self, *shapes: str) -> bool:
         return any(shape in self.shapes for shape in shapes)
 
-    def only(self, who: str) -> "Trial":
+    def only(self, who: str) -> Trial:
         return dataclasses.replace(self, who=[who])
 
     @contextlib.contextmanager

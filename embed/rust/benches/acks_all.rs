@@ -9,7 +9,7 @@ use std::path::Path;
 use std::ptr;
 use std::time::Instant;
 
-use slipstream::{controller, sys, AppendRequest, Batches, EventKind, Partition, Record, Replicas, ReplicasOptions};
+use slipstream::{AppendRequest, Batches, EventKind, Partition, Record, Replicas, ReplicasOptions, controller, sys};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 

@@ -5,10 +5,10 @@ use std::ptr;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-use crate::ffi::{self, c_text, Owned};
+use crate::ffi::{self, Owned, c_text};
 use crate::states::{ids_from_c, ids_to_c};
 use crate::view::{texts_from_c, with_c_settings};
-use crate::{sys, Partition, Result, Settings, TopicId, View};
+use crate::{Partition, Result, Settings, TopicId, View, sys};
 
 #[derive(Clone, Debug, Default)]
 pub struct ClusterOptions {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use crate::states::{ids_from_c, ids_to_c};
-use crate::{sys, IsrChange, Partition, Result, State, Stored, TopicId};
+use crate::{IsrChange, Partition, Result, State, Stored, TopicId, sys};
 
 /// Calls a function that takes a state, these arguments and `changed`.
 macro_rules! decide {

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::os::fd::BorrowedFd;
 
 use crate::ffi::{self, Owned};
-use crate::{sys, AbortedRange, EpochEnd, Error, Found, IsrChange, Partition, Result, State};
+use crate::{AbortedRange, EpochEnd, Error, Found, IsrChange, Partition, Result, State, sys};
 
 /// Owns what its [`kind`](Self::kind) borrows. It stays valid after its handle is dropped.
 pub struct Event(pub(crate) Owned<sys::slipstream_event>);

@@ -1,7 +1,7 @@
 //! Between Rust's types and those of C.
 
 use std::borrow::Cow;
-use std::ffi::{c_char, CStr, CString};
+use std::ffi::{CStr, CString, c_char};
 use std::mem::MaybeUninit;
 use std::ops::Deref;
 use std::os::unix::ffi::OsStrExt;
@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::ptr::{self, NonNull};
 use std::time::Duration;
 
-use crate::{sys, Error, Result};
+use crate::{Error, Result, sys};
 
 /// Gives a struct of `sys` the default that the library expects: zeros, and its size.
 macro_rules! plain {
@@ -153,11 +153,7 @@ pub(crate) fn millis(duration: Duration) -> i32 {
 }
 
 pub(crate) fn flag_if(condition: bool, flag: u32) -> u32 {
-    if condition {
-        flag
-    } else {
-        0
-    }
+    if condition { flag } else { 0 }
 }
 
 /// Returns `None` for the -1 that stands for "unknown" in C.

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::ptr;
 use std::time::Duration;
 
-use crate::ffi::{self, c_text, Owned};
-use crate::{sys, Batches, Event, Partition, Result, TopicId};
+use crate::ffi::{self, Owned, c_text};
+use crate::{Batches, Event, Partition, Result, TopicId, sys};
 
 /// Where the records go.
 #[derive(Clone, Debug)]

@@ -93,7 +93,7 @@ pub use states::{Counters, IsrChange, Partition, Replica, Role, State, Stored, T
 #[cfg(feature = "tokio")]
 pub use stream::Events;
 pub use tagged::Found;
-pub use view::{BrokerInfo, PartitionInfo, Settings, TopicInfo, View, MESSAGE_BYTES_MAX};
+pub use view::{BrokerInfo, MESSAGE_BYTES_MAX, PartitionInfo, Settings, TopicInfo, View};
 
 /// Returns the release of the library, such as "0.1.0".
 pub fn version() -> String {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::ffi::{self, c_text};
-use crate::{sys, Replicas, ReplicasOptions, Result, View};
+use crate::{Replicas, ReplicasOptions, Result, View, sys};
 
 #[derive(Clone, Default)]
 pub struct MemberOptions {

@@ -6,7 +6,7 @@ use std::ops::Deref;
 use std::ptr;
 
 use crate::ffi::{self, Owned};
-use crate::{sys, Error, Result};
+use crate::{Error, Result, sys};
 
 /// A producer's records from `first_offset` up to its next abort marker.
 pub type AbortedRange = sys::slipstream_aborted_range;

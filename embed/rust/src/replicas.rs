@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::ptr;
 use std::time::Duration;
 
-use crate::ffi::{self, c_text, Owned};
-use crate::{sys, Counters, Error, Event, Partition, Replica, Result, State, Stored, TopicId};
+use crate::ffi::{self, Owned, c_text};
+use crate::{Counters, Error, Event, Partition, Replica, Result, State, Stored, TopicId, sys};
 
 #[derive(Clone, Default)]
 pub struct ReplicasOptions {

@@ -6,8 +6,8 @@ use std::ffi::CString;
 use std::ptr::{self, NonNull};
 use std::time::Duration;
 
-use crate::ffi::{self, flag_if, Owned};
-use crate::{sys, Partition, Replicas, Result, TopicId};
+use crate::ffi::{self, Owned, flag_if};
+use crate::{Partition, Replicas, Result, TopicId, sys};
 
 /// Its `offset` is -1 if there is no such record.
 pub type ListedOffset = sys::slipstream_listed_offset;

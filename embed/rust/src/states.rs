@@ -2,13 +2,13 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
-use std::ffi::{c_char, CStr, OsStr};
+use std::ffi::{CStr, OsStr, c_char};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
-use crate::{ffi, sys, Error, Result};
+use crate::{Error, Result, ffi, sys};
 
 pub type TopicId = [u8; 16];
 pub type Counters = sys::slipstream_counters;

@@ -826,7 +826,7 @@ pub struct slipstream_topic {
 }
 plain!(slipstream_topic, size);
 
-extern "C" {
+unsafe extern "C" {
     pub fn slipstream_version() -> *const c_char;
     pub fn slipstream_free(allocated: *mut c_void);
     pub fn slipstream_cluster_load(options: *const slipstream_cluster_options, pieces: *const slipstream_bytes, piece_count: usize, cluster: *mut *mut slipstream_cluster, error: *mut slipstream_error) -> slipstream_code;

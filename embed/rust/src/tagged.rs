@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::ffi::{self, c_text};
 use crate::replicas::results_from_c;
 use crate::{
-    sys, Counters, Follower, ListedOffset, OffsetRequest, Partition, Producer, Progress, Replica, Replicas, Result,
-    Source, State, Stored, TopicId,
+    Counters, Follower, ListedOffset, OffsetRequest, Partition, Producer, Progress, Replica, Replicas, Result, Source,
+    State, Stored, TopicId, sys,
 };
 
 /// What the blocking form of a call returns.

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ffi::CString;
 use std::ptr;
 
-use crate::ffi::{self, c_text, Owned};
+use crate::ffi::{self, Owned, c_text};
 use crate::states::ids_from_c;
-use crate::{sys, Partition, Result, State, TopicId};
+use crate::{Partition, Result, State, TopicId, sys};
 
 /// Of a report or a reply. A transport should refuse longer ones before it reads them.
 pub const MESSAGE_BYTES_MAX: usize = sys::SLIPSTREAM_MESSAGE_BYTES_MAX;

@@ -74,7 +74,7 @@ class Target:
 class Case:
     """A source with one topic, and a link that copies it."""
 
-    def __init__(self, test: "BrokerDownTest", topic: str, absent: int, has_producer_id: bool) -> None:
+    def __init__(self, test: BrokerDownTest, topic: str, absent: int, has_producer_id: bool) -> None:
         self._test, self._watch, self._target, self._topic, self._absent = test, test.watch, test.target, topic, absent
         self.lead = test.lead(f"{topic}-source", seconds=PATIENCE_SECONDS)
         self._source = RetryingClient(self.lead.address)

@@ -27,11 +27,6 @@ def clients_home():
     return pathlib.Path(subprocess.run([HERE / "clients" / "install"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip())
 
 
-def installed_libraries():
-    """A Go before 1.26 builds no kfake, and only an old franz-go, which is left out."""
-    return LIBRARIES if (clients_home() / "kfake").exists() else LIBRARIES[:2]
-
-
 @functools.cache
 def command_of(library):
     if library == "Java":

@@ -4,7 +4,6 @@ import collections
 import concurrent.futures
 import dataclasses
 import itertools
-import sys
 import time
 
 from tests.support.ports import free_port_range
@@ -12,7 +11,7 @@ from tests.support.program_runs import EXIT_DONE, ROOT, ProgramTestCase, wait_un
 from tests.system.kafka.guides import files_of, with_places
 from tests.system.kafka.harness import LONG_SESSIONS
 from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
-from tests.system.kafka.lasting_clients import LIBRARIES, HostName, LastingClients, installed_libraries
+from tests.system.kafka.lasting_clients import LIBRARIES, HostName, LastingClients
 
 NAME, EAST, WEST = "kafka.test", "127.0.0.2", "127.0.0.3"
 PATIENCE_SECONDS = 180
@@ -51,7 +50,7 @@ class Case:
 
 
 def cases(roles, moves, epochs=EPOCHS, aheads=(False, True), resets=("default",)):
-    every = itertools.starmap(Case, itertools.product(installed_libraries(), roles, moves, epochs, aheads, resets))
+    every = itertools.starmap(Case, itertools.product(LIBRARIES, roles, moves, epochs, aheads, resets))
     return [case for case in every if (case.library, case.role) != ("franz-go", "consumer")]
 
 
@@ -92,8 +91,6 @@ def wait(condition, what):
 class DnsFailoverTest(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
-        if installed_libraries() != LIBRARIES:
-            print("franz-go is left out: it needs Go 1.26 or newer", file=sys.stderr)
         first = free_port_range(2)
         cls.ports = {"bootstrap": first, "restarted": first, "brokers": first + 1}
         with concurrent.futures.ThreadPoolExecutor() as threads:
@@ -306,7 +303,7 @@ class DnsFailoverTest(ProgramTestCase):
         cells = cells_of(running) | dict.fromkeys(restarted, "continues")
         producers, consumers = ([case for case in cells if case.role in roles] for roles in (PRODUCERS, CONSUMERS))
         self.lose_east(list(cells))
-        for library in installed_libraries():
+        for library in LIBRARIES:
             self.processes.pop((library, True)).kill()
         self.write(self.west, running, EARLY, begins=False)
 

@@ -10,7 +10,7 @@ from tests.support.disks import Disk, what_is_missing
 from tests.support.program_runs import EXIT_DONE, wait_until
 from tests.system.kafka.harness import LONG_SESSIONS
 from tests.system.kafka.joins import OURS, JoinTestCase, listener_port
-from tests.system.kafka.lasting_clients import LastingClients, installed_libraries
+from tests.system.kafka.lasting_clients import LIBRARIES, LastingClients
 
 MONTH_MS = 30 * 86_400_000
 
@@ -104,7 +104,7 @@ class FullDisksTest(JoinTestCase):
         self.join(self.config("full", log_dirs=disk.path / "log"), "--mode", "member")
 
         clients, sent, numbers = {}, [], itertools.count()
-        for library in installed_libraries():
+        for library in LIBRARIES:
             self.driver.create_topic(library, [[OURS], [OURS], [OURS], [1]], min_insync_replicas=1)
             self.driver.reassign(library, [[OURS], [OURS], [OURS, 1], [1, OURS]])
             wait_until(lambda topic=library: self.isr(topic)[2:] == [[1, OURS]] * 2, "the second replicas")

@@ -19,8 +19,6 @@ class KfakeTest(KafkaTestCase):
     def set_up_class(cls):
         home = subprocess.run([HERE / "clients" / "install"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
         kfake = pathlib.Path(home) / "kfake"
-        if not kfake.exists():
-            raise RuntimeError(f"kfake needs Go 1.26 or newer; install that, and remove {home}")
         server = cls.enterClassContext(subprocess.Popen([kfake], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))  # ends with its stdin
         cls.servers = server.stdout.readline().strip()
         cls.fake = Driver(cls.servers, cls.work / "kfake-driver.log")

@@ -46,7 +46,7 @@ class FaultyProxy:
         self.endpoint = f"{'https' if certificates else 'http'}://127.0.0.1:{self._listener.server_port}"
         threading.Thread(target=self._listener.serve_forever, args=(0.05,), daemon=True).start()
 
-    def __enter__(self) -> "FaultyProxy":
+    def __enter__(self) -> FaultyProxy:
         return self
 
     def __exit__(self, *_: object) -> None:

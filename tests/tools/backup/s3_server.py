@@ -69,7 +69,7 @@ class S3Server:
         self.endpoint = f"http://127.0.0.1:{self.port}"
         self.process: subprocess.Popen[bytes] | None = None
 
-    def __enter__(self) -> "S3Server":
+    def __enter__(self) -> S3Server:
         try:
             self.start()
         except BaseException:

@@ -18,7 +18,7 @@ def record(offset, number):
 
 class FarBehindTest(TwoLeadersTestCase):
     def copy(self, offsets, numbers=range(RECORDS)):
-        self.source = self.lead_with_log(self.source, map(record, offsets, numbers))
+        self.source = self.lead_with_log(self.source, map(record, offsets, numbers, strict=False))
         self.mirror()
 
     def compact_target(self, removed, numbers=range(RECORDS)):
