@@ -246,8 +246,9 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
                                                                  KafkaErrorName(response.error_code))),
                              response.error_code);
   }
-  responded_at_ = consumer_.Now();
-  NoteHeard(*responded_at_);
+  const TimePoint responded_at = consumer_.Now();  // a doubt clears the member
+  responded_at_ = responded_at;
+  NoteHeard(responded_at);
   DoubtAfterPause();  // the request may have reached a new topic
   ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes)};
   for (const FetchableTopicResponse& topic : response.responses)
@@ -256,7 +257,7 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   std::vector<OffsetQuery> out_of_range = TakeResponse(memory);
   memory.frame.reset();
   // A broker that enforces a quota responds without reading any partition.
-  if (response.throttle_time_ms == 0 || !response.responses.empty()) ends_read_at_ = *responded_at_;
+  if (response.throttle_time_ms == 0 || !response.responses.empty()) ends_read_at_ = responded_at;
   if (!closed_) siblings_.UpdateReadTime();  // a closed channel may outlive its siblings
   paced_until_ = requested_at_ + IntervalAfter(memory);
   if (role_ != Role::kIdle && !closed_) siblings_.OfferQuiet(*this);
