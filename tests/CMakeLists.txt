@@ -162,7 +162,8 @@ set_source_files_properties(${test_data} PROPERTIES
 set(test_run ${CMAKE_CURRENT_SOURCE_DIR}/support/run.cc)
 add_library(slipstream_test_base STATIC ${test_run} ${test_data})
 slipstream_use_level(slipstream_test_base tests)
-target_link_libraries(slipstream_test_base PUBLIC slipstream_log slipstream_options GTest::gmock)
+# It needs the session, because g++ 16 compiles the inline coroutines of the precompiled headers even if nothing calls them.
+target_link_libraries(slipstream_test_base PUBLIC slipstream_log slipstream_session slipstream_options GTest::gmock)
 
 # The preset release optimizes it, because the simulators and the crash tests spend their time in it.
 file(GLOB support CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)

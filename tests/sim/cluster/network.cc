@@ -86,8 +86,9 @@ void Network::Arrive(std::shared_ptr<PendingCall> call) {
 
 void Network::Respond(std::shared_ptr<PendingCall> call, absl::StatusOr<Frame> response) {
   if (Loses(call->to, call->from)) return;
-  auto arrive = [this, call, response = std::move(response)]() mutable {
-    if (!cut_.contains({call->to, call->from})) End(call, std::move(response));
+  // Behind a pointer, because g++ 16 takes the move of a captured StatusOr for a read of uninitialized memory.
+  auto arrive = [this, call, response = std::make_shared<absl::StatusOr<Frame>>(std::move(response))] {
+    if (!cut_.contains({call->to, call->from})) End(call, std::move(*response));
   };
   scheduler_.After(Delay(*call), std::move(arrive), call->sender());
 }
