@@ -4,6 +4,11 @@
 include(CMakeFindDependencyMacro)
 include(${CMAKE_CURRENT_LIST_DIR}/find_library.cmake)
 
+# FindBoost tries Boost's own package first, and also finds headers without one. A macro keeps the policies of its definition.
+if(POLICY CMP0167)
+  cmake_policy(SET CMP0167 OLD)
+endif()
+
 macro(slipstream_require_package name debian_package)  # then the lowest version
   if(CMAKE_FIND_PACKAGE_NAME STREQUAL "slipstream")
     find_dependency(${name} ${ARGN})  # ends this file if there is none
@@ -51,9 +56,6 @@ if(slipstream_engine_wanted)
     slipstream_require_package(absl libabsl-dev)
   endif()
 
-  if(POLICY CMP0167)
-    cmake_policy(SET CMP0167 OLD)  # FindBoost tries Boost's own package first, and also finds headers without one
-  endif()
   slipstream_require_package(Boost "libboost1.81-dev, or a newer libboost-dev" 1.81)
 endif()
 

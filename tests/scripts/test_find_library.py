@@ -1,5 +1,6 @@
 """cmake/find_library.cmake finds a library below CMAKE_PREFIX_PATH in each of its three ways, in their order."""
 
+import os
 import subprocess
 import tempfile
 import unittest
@@ -24,6 +25,9 @@ set_target_properties(Pear::pear PROPERTIES IMPORTED_LOCATION {0}/lib/libpear.a 
 
 
 class FindLibraryTest(unittest.TestCase):
+    def setUp(self):
+        self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
     def write(self, name, text):
         (self.work / name).parent.mkdir(parents=True, exist_ok=True)
         (self.work / name).write_text(text)
@@ -39,7 +43,6 @@ class FindLibraryTest(unittest.TestCase):
         self.assertEqual(self.output_of(self.work / way / "user"), f"{way} 7")
 
     def test_a_package_comes_before_pkg_config_and_paths(self):
-        self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("CMakeLists.txt", PROJECT)
         self.write("user.cc", USER)
         self.write("prefix/include/pear/pear.h", HEADER)
@@ -53,3 +56,21 @@ class FindLibraryTest(unittest.TestCase):
 
         self.write("prefix/lib/cmake/Pear/PearConfig.cmake", PACKAGE.format(self.work / "prefix"))
         self.assert_found_by("package")
+
+    def test_a_package_beside_a_program_in_the_path_is_not_taken(self):
+        self.write("CMakeLists.txt", PROJECT.partition("add_executable")[0] + 'message("package: ${Pear_DIR}")\n')
+        self.write("python/bin/python", "")
+        self.write("python/lib/cmake/Pear/PearConfig.cmake", PACKAGE.format(self.work / "python"))
+        output = self.output_of("env", f"PATH={self.work}/python/bin:{os.environ['PATH']}", "cmake", "-B", "build", "-G", "Ninja")
+        self.assertIn("package: Pear_DIR-NOTFOUND", output)
+
+    def test_the_headers_of_boost_are_enough(self):
+        """scripts/release and conda-forge have no CMake package of Boost."""
+        self.write("CMakeLists.txt", f"""cmake_minimum_required(VERSION 4.4)
+project(user CXX)
+include({ROOT}/cmake/dependencies.cmake)
+message("Boost: ${{Boost_VERSION}}")
+""")
+        self.write("include/boost/version.hpp", '#define BOOST_VERSION 199900\n#define BOOST_LIB_VERSION "1_999"\n')
+        output = self.output_of("cmake", "-B", "build", "-G", "Ninja", "-DBoost_NO_BOOST_CMAKE=ON", f"-DBoost_INCLUDE_DIR={self.work}/include")
+        self.assertIn("Boost: 1.999.0", output)
