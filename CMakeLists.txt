@@ -64,6 +64,8 @@ endif()
 if(SLIPSTREAM_UNITY)
   # g++ takes the files that a grouped file includes for headers, and warns of their anonymous namespaces.
   target_compile_options(slipstream_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+else()
+  target_compile_options(slipstream_options INTERFACE "SHELL:-include cstdint")  # as in cmake/precompiled_base.h
 endif()
 target_compile_definitions(slipstream_options INTERFACE
   SLIPSTREAM_VERSION="${PROJECT_VERSION}" $<$<CONFIG:Release>:_FORTIFY_SOURCE=2>)

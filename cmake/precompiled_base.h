@@ -1,5 +1,7 @@
 // Precompiled for the engine's own folders: other libraries, and our headers that most files include and few changes
 // touch. A file must still include what it uses, because some builds have no precompiled headers.
+#include <cstdint>
+// After it, because Debian's abseil uses uintptr_t in an assert without including it.
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/strings/str_join.h>

@@ -1,4 +1,6 @@
 // Linked beside copy_and_count.c: a host that uses its own OpenSSL, abseil and C++ runtime, before and after main.
+#include <cstdint>
+// After it, because Debian's abseil uses uintptr_t in an assert without including it.
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_cat.h>
 #include <openssl/crypto.h>
