@@ -38,7 +38,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3  # the tests install MinIO with it
         with:
           init-shell: none
-      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
+      - run: .ci/toolchain /opt/tools
       - name: Compiler cache, Kafka and Python tools
         uses: actions/cache@v6
         with:
@@ -67,7 +67,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3  # the tests install MinIO with it
         with:
           init-shell: none
-      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
+      - run: .ci/toolchain /opt/tools
       - run: git config --global --add safe.directory "$PWD" && scripts/test --unit
 
   ubuntu-24:

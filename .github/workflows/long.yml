@@ -49,7 +49,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
+      - run: .ci/toolchain /opt/tools
       - name: Compiler cache, Kafka and the fuzzers' inputs
         uses: actions/cache@v6
         with:

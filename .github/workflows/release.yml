@@ -31,7 +31,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: .ci/toolchain /opt/tools && echo /opt/tools/bin >> "$GITHUB_PATH"
+      - run: .ci/toolchain /opt/tools
       - name: Build and test the release
         run: |
           git config --global --add safe.directory "$PWD"  # another user's, seen from the container
