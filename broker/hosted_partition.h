@@ -82,6 +82,10 @@ struct HostedPartition {
     const bool raised = RaiseHighWatermark();
     if (raised || log_start_moved || went_back) watchers.Notify({.committed = raised});
   }
+  // Notes that a follower has sent a fetch after `round` began. Call it before OnFollowerFetch.
+  void OnRoundAnswered(BrokerId follower, uint64_t round) {
+    if (replicas.OnRoundAnswered(follower, round)) round_watchers.Notify({});
+  }
   // Returns true if the follower, as the leader, would serve records whose deletion may have been confirmed.
   bool StillHasDeletedRecords(const FetchPartition& asked) const {
     return asked.log_start_offset >= Offset{0} &&
@@ -160,6 +164,7 @@ struct HostedPartition {
   Offset deleted_below = log.log_start_offset();    // by DeleteRecords, or by an earlier leader
   TombstoneBound tombstone_bound;
   PartitionWatchers watchers;
+  PartitionWatchers round_watchers;  // hear of each answer to a round
   HighWatermarkWaits high_watermark_waits;
   std::function<void()> on_high_watermark;  // called when it has risen; may be empty
   std::function<void()> on_write_failed = [] {};
@@ -172,9 +177,8 @@ struct HostedPartition {
   std::unique_ptr<Alarm> flush_alarm;  // nullptr until flush.ms needs it
   Clock::TimePoint flush_alarm_at = Clock::TimePoint::max();
   // For a leader that cannot commit: see replica_manager_leaders.cc.
-  Offset confirmed_end;  // of the records that this leader has confirmed without waiting for its followers
-  WatchedWait append_wait, flush_wait;    // unused; released programs may name them
-  Clock::TimePoint keeps_isr_until;       // its disk may have held up the followers' fetches
+  Offset confirmed_end;              // of the records that this leader has confirmed without waiting for its followers
+  Clock::TimePoint keeps_isr_until;  // its disk may have held up the followers' fetches
   Clock::TimePoint awaits_fetches_since;  // earlier silence of the followers does not count
   bool has_warned_of_staying = false;
   bool withholds_holes = true;  // from other brokers: a replica that may have those records is away

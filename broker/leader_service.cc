@@ -230,6 +230,7 @@ void LeaderService::ServeGroups() {
       [this](const auto& request, auto& response, const ClientRequest& from) -> asio::awaitable<void> {
         if (!CoordinatesGroups()) co_return RefuseGroup(request, response);
         groups_.Handle(request, response, from.rights);
+        if (catalog_.defaults().log.flush_messages == 1) co_await groups_.SyncCommit(queue_, response);
         co_await groups_.TidyUp(queue_);
       });
   ServeGroup<HeartbeatRequest>();

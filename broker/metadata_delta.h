@@ -27,7 +27,15 @@ struct AssignedPartition {
   // The id of the log dir that holds this broker's replica, as the controller knows it. nullopt: it keeps no such ids.
   std::optional<Uuid> directory = std::nullopt;
   int32_t min_isr = 1;  // the controller relies on this min.insync.replicas, whatever the topic's settings say here
+  // During a reassignment: how many replicas it had before. The controller caps min.insync.replicas at that number, so
+  // that writes continue while the new replicas catch up. 0: the cap is the number of `replicas`.
+  int32_t earlier_replicas = 0;
 
+  // Returns the min.insync.replicas with which a broker leads whose own settings say `own`.
+  int32_t MinIsr(int32_t own) const {
+    const int32_t wanted = std::max(own, min_isr);
+    return earlier_replicas > 0 ? std::min(wanted, earlier_replicas) : wanted;
+  }
   bool HasReplica(BrokerId broker) const { return std::ranges::find(replicas, broker) != replicas.end(); }
 };
 

@@ -243,9 +243,10 @@ void ReplicaManager::Configure(HostedPartition& hosted, TopicConfigs& configs) {
 void ReplicaManager::SetMinIsr(HostedPartition& hosted) {
   const TopicPartition& partition = hosted.log.partition();
   const int32_t own = config_.config_of ? catalog_.Find(partition.topic)->config.min_isr : config_.min_isr;
-  const int32_t relied_on = replicas_.at(partition).state.min_isr;
-  const int32_t before = std::exchange(hosted.min_isr, std::max(own, relied_on));
-  if (relied_on > own && relied_on != before)
+  const AssignedPartition& state = replicas_.at(partition).state;
+  const int32_t relied_on = state.min_isr;
+  const int32_t before = std::exchange(hosted.min_isr, state.MinIsr(own));
+  if (hosted.min_isr > own && hosted.min_isr != before)
     Warn(partition, absl::StrCat(" has min.insync.replicas=", relied_on,
                                  " in the controller's partition state, although its settings say ", own,
                                  "; call Configure with the same number"));

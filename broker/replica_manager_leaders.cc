@@ -156,8 +156,10 @@ bool ReplicaManager::IsCutOff(HostedPartition& hosted, Clock::TimePoint now) {
   if (is_alone && !has_successor_(hosted.log.partition())) hosted.awaits_fetches_since = now;
   if (hosted.leaving || now - std::max(replicas.LastFetch(), hosted.awaits_fetches_since) < patience_) return false;
 
-  // Idle partitions note no fetches, so only a record that waits shows the trouble.
-  if (!is_alone && hosted.log.high_watermark() < hosted.log.log_end_offset()) ShrinkLagging(hosted, now);
+  // Idle partitions note no fetches, so only a record or a round that waits shows the trouble.
+  const bool waits =
+      hosted.log.high_watermark() < hosted.log.log_end_offset() || !replicas.IsAnswered(replicas.round());
+  if (!is_alone && waits) ShrinkLagging(hosted, now);
   return is_alone;
 }
 

@@ -97,8 +97,9 @@ KafkaError ReplicaManager::PlanRole(const AssignedPartition& state, size_t place
   if (thread_watch_ != nullptr) thread_watch_->Add(partition);
   const bool new_epoch = role != replica.role || state.leader_epoch > replica.state.leader_epoch;
   // The same request again. To lead again would forget a proposal that the controller may accept.
-  if (role == Role::kLeader && !new_epoch && state.partition_epoch == replica.state.partition_epoch)
-    return KafkaError::kNone;
+  const bool is_known = state.partition_epoch == replica.state.partition_epoch &&
+                        state.earlier_replicas == replica.state.earlier_replicas;
+  if (role == Role::kLeader && !new_epoch && is_known) return KafkaError::kNone;
   if (role != replica.role || (role == Role::kFollower && new_epoch)) changes.given_up.push_back(partition);
   replica.state = state;
   if (role == Role::kLeader) {

@@ -37,6 +37,13 @@ std::string Printable(std::string text) {
 
 }  // namespace
 
+TopicConfig SafeTopicDefaults() {
+  TopicConfig defaults{.log = {}, .min_isr = 2};
+  defaults.log.retention_ms = std::chrono::milliseconds(-1);
+  defaults.log.flush_messages = 1;
+  return defaults;
+}
+
 absl::StatusOr<TopicConfig> ApplyTopicSettings(const TopicSettings& settings, const TopicConfig& defaults) {
   TopicConfig config = defaults;
   for (const auto& [name, value] : settings) SLIP_RETURN_IF_ERROR(ApplySetting(name, value, config));

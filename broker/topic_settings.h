@@ -30,6 +30,10 @@ struct TopicConfig {
   int32_t min_isr = 1;                    // min.insync.replicas, in a cluster of several brokers
 };
 
+// Returns the defaults of the library and of `lead`: an acknowledged record is on the disks of two brokers, and is
+// kept. `join` and links have their cluster's defaults instead.
+TopicConfig SafeTopicDefaults();
+
 // --- for settings that somebody wants to give a topic
 // Returns `defaults` with `settings` applied. kInvalidArgument names an unknown setting, or the values that are
 // allowed.

@@ -1,6 +1,6 @@
 # libslipstream.so, the library behind <slipstream/slipstream.h>. It shows the linker only the functions of cmake/slipstream.map, and asks
 # its users for nothing but an include path.
-set(c_abi 1)  # of the soname. It changes only if a program that is built today would stop working
+set(c_abi 2)  # of the soname. It changes only if a program that is built today would stop working
 
 add_library(slipstream_c SHARED ${engine_objects} $<TARGET_OBJECTS:slipstream_embed_c>)
 add_library(slipstream::c ALIAS slipstream_c)
@@ -11,7 +11,11 @@ target_include_directories(slipstream_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SO
 
 # By files, because packaging/package.cmake points the absl:: targets to archives that Debian compiles without -fPIC.
 set(archives)
-foreach(folder embed embed_replicas embed_records decisions description broker settings audit fetcher session throttle log)
+set(c_on_disk)
+if(TARGET slipstream_state)
+  set(c_on_disk embed_rocksdb state)
+endif()
+foreach(folder embed embed_replicas embed_records embed_table ${c_on_disk} decisions description broker settings audit fetcher session throttle log)
   list(APPEND archives $<TARGET_FILE:slipstream_${folder}>)
   add_dependencies(slipstream_c slipstream_${folder})
 endforeach()
@@ -22,6 +26,10 @@ endif()
 foreach(library -Wl,--start-group ${archives} ${c_abseil} -Wl,--end-group ${others} slipstream_uses::pcre2 slipstream_uses::pugixml slipstream_options)
   target_link_libraries(slipstream_c PRIVATE $<BUILD_INTERFACE:${library}>)
 endforeach()
+
+if(c_on_disk)
+  target_link_libraries(slipstream_c PRIVATE $<BUILD_INTERFACE:slipstream_uses::rocksdb>)
+endif()
 
 # nodelete: a thread that looks up a host name may outlive its handle, and so dlclose.
 target_link_options(slipstream_c PRIVATE LINKER:--version-script=${symbols} LINKER:-z,nodelete LINKER:--as-needed)

@@ -35,6 +35,15 @@ Controller::Controller(ControllerContext stored, ControllerLog log, Announcing a
   }
   for (const Replica& replica : context_.unassigned)
     context_.replica_states[replica] = ReplicaState::kDeletionIneligible;
+  // Earlier releases counted the replicas that a reassignment adds for min.insync.replicas. A leader that needs fewer
+  // from now on would commit records that the eligible replicas lack.
+  for (const auto& [partition, change] : context_.reassignments) {
+    const auto led = context_.leadership.find(partition);
+    if (led == context_.leadership.end()) continue;
+    const Leadership before = led->second;
+    SetIsr(partition, before.isr, context_, led->second);
+    if (led->second != before) batch_.NoteChange(partition);
+  }
   for (const auto& [broker, registration] : context_.registrations)
     if (registration.has_stopped) DeclareDead(broker);
   batch_.Take();  // nobody is there to get them

@@ -154,6 +154,7 @@ struct Reassignment {
     for (const BrokerId broker : Removing()) all.push_back(broker);
     return all;
   }
+  int32_t EarlierReplicas() const { return static_cast<int32_t>(origin.size()); }  // 0: it is empty
   bool IsOnlyOrder() const { return Adding().empty() && Removing().empty(); }
 };
 

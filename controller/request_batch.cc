@@ -94,7 +94,8 @@ LeaderAndIsrRequest RequestBatch::LeaderAndIsrFor(BrokerId broker,
                                         .replicas = replicas->second,
                                         .adding_replicas = ongoing.Adding(),
                                         .removing_replicas = ongoing.Removing(),
-                                        .is_new = is_new});
+                                        .is_new = is_new,
+                                        .earlier_replicas = ongoing.EarlierReplicas()});
     leaders.insert(leadership->second.leader);
   }
   for (const BrokerId leader : leaders)

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/requests/create_topics_handler.h"
 #include "broker/topic_name.h"
 #include "controller/elections/replica_assignment.h"
 
@@ -72,25 +73,38 @@ ApiError CheckTopicExists(const std::string& topic, const ControllerContext& con
   return {KafkaError::kUnknownTopicOrPartition, "there is no such topic"};
 }
 
-PartitionPlan PlanTopic(const WantedTopic& topic, const TopicConfig& defaults, int16_t default_factor,
-                        const ControllerContext& context) {
+PartitionPlan PlanTopic(const WantedTopic& topic, const NewTopicDefaults& defaults, const ControllerContext& context) {
   if (ApiError name = CheckNewName(topic.name, context); !name.ok()) return {std::move(name)};
-  if (const absl::Status settings = ApplyTopicSettings(topic.settings, defaults).status(); !settings.ok())
-    return RefusedPlan(KafkaError::kInvalidConfig, std::string(settings.message()));
+  TopicConfig written = defaults.config;
+  written.min_isr = defaults.written_min_isr;
+  const absl::StatusOr<TopicConfig> config = ApplyTopicSettings(topic.settings, written);
+  if (!config.ok()) return RefusedPlan(KafkaError::kInvalidConfig, std::string(config.status().message()));
   const int64_t partitions = topic.replicas.empty() ? topic.partitions : std::ssize(topic.replicas);
   if (partitions < 1 || partitions > kPartitionsMax)
     return RefusedPlan(KafkaError::kInvalidPartitions,
                        absl::StrCat(partitions, " partitions, 1 to ", kPartitionsMax, " work"));
 
+  if (!topic.replicas.empty()) {
+    PartitionPlan plan = PlanAsWanted(topic.replicas, context);
+    for (const std::vector<BrokerId>& replicas : plan.replicas)
+      if (ApiError few = CheckEnoughReplicas(std::ssize(replicas), config->min_isr); !few.ok()) return {std::move(few)};
+    return plan;
+  }
+
+  const int16_t factor = topic.replication_factor == -1 ? defaults.replication_factor : topic.replication_factor;
+  if (factor < 1)
+    return RefusedPlan(KafkaError::kInvalidReplicationFactor,
+                       absl::StrCat("replication factor ", factor, " is below 1"));
+  if (ApiError few = CheckEnoughReplicas(factor, config->min_isr); !few.ok()) return {std::move(few)};
+
   const Racks racks = RacksOfStaying(context);
   const std::vector<BrokerId> alive = AlternateRacks(racks);
-  if (!topic.replicas.empty()) return PlanAsWanted(topic.replicas, context);
-
-  const auto brokers = static_cast<int16_t>(alive.size());
-  const int16_t factor = topic.replication_factor == -1 ? std::min(brokers, default_factor) : topic.replication_factor;
-  if (factor < 1 || factor > brokers)
-    return RefusedPlan(KafkaError::kInvalidReplicationFactor,
-                       absl::StrCat("replication factor ", factor, ", there are ", brokers, " brokers"));
+  if (factor > std::ssize(alive)) {
+    const std::string why = absl::StrCat("replication factor ", factor, ", but only ", alive.size(), " of the brokers ",
+                                         alive.size() == 1 ? "is" : "are",
+                                         " alive; start more brokers, or name a lower replication factor");
+    return {.error = {KafkaError::kInvalidReplicationFactor, why}, .lacks_brokers = true};
+  }
   return {{}, SpreadReplicas(alive, context.assignments.size(), topic.partitions, factor, racks)};
 }
 

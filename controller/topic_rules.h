@@ -16,7 +16,7 @@ using ReplicaLists = std::vector<std::vector<BrokerId>>;  // of each partition, 
 struct WantedTopic {
   std::string name;
   int32_t partitions = 1;
-  int16_t replication_factor = -1;  // -1: the default, or as many as there are live brokers
+  int16_t replication_factor = -1;  // -1: the default
   TopicSettings settings = {};
   ReplicaLists replicas = {};  // if there are any, they replace the two numbers
 };
@@ -24,13 +24,22 @@ struct WantedTopic {
 struct PartitionPlan {
   ApiError error;
   ReplicaLists replicas = {};  // of the new partitions; empty after an error
+  bool lacks_brokers = false;  // the error passes once more of them are alive
 };
 
 inline constexpr int16_t kDefaultReplicationFactor = 3;
 
+// What a new topic gets unless it says otherwise.
+struct NewTopicDefaults {
+  TopicConfig config;
+  int16_t replication_factor = kDefaultReplicationFactor;
+  // The highest min.insync.replicas that a user has set for a broker. The built-in default does not count, since it
+  // adapts to topics with one replica.
+  int32_t written_min_isr = 1;
+};
+
 ApiError CheckTopicExists(const std::string& topic, const ControllerContext& context);
-PartitionPlan PlanTopic(const WantedTopic& topic, const TopicConfig& defaults, int16_t default_factor,
-                        const ControllerContext& context);
+PartitionPlan PlanTopic(const WantedTopic& topic, const NewTopicDefaults& defaults, const ControllerContext& context);
 // `count`: of the old and the new partitions. `wanted`: the replicas of the new ones; nullptr: any.
 PartitionPlan PlanMorePartitions(const std::string& topic, int32_t count, const ReplicaLists* wanted,
                                  const ControllerContext& context);

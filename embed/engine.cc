@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "embed/conversions.h"
+#include "embed/unheard_warning.h"
 #include "fetcher/partition_progress.h"
 #include "log/base/status.h"
 #include "log/base/trouble.h"
@@ -118,6 +119,8 @@ void Follower::Engine::OnEnded(const absl::Status& result) {
 
 void Follower::Engine::Tell(const Event& event) {
   if (listener_) callbacks_.Post([this, event] { listener_(event); });
+  if (!listener_ && event.severity != Event::Severity::kInfo)
+    callbacks_.Post([text = event.text] { PrintUnheardWarning(text); });
 }
 
 void Follower::Engine::Deliver(BatchDelivery delivery) {

@@ -1,6 +1,7 @@
 // Lets the threads of an embedder read the logs, which the fetcher threads own.
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <future>
 #include <thread>
 
@@ -9,6 +10,7 @@
 #include "fetcher/partition_progress.h"
 #include "fetcher/threads/log_owner.h"
 #include "log/base/status.h"
+#include "log/segment/transaction_index.h"
 
 namespace slipstream {
 
@@ -49,21 +51,25 @@ absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offs
 
   struct Reading {
     absl::StatusOr<LogSlice> slice;
+    absl::StatusOr<std::vector<AbortedTransactionEntry>> aborted;
     uint64_t truncations = 0;
   };
   const FlushMode flush_mode = settings_.follow.fetcher.flush_mode;
   records.batches.clear();
-  records.next_offset = offset.value;
+  records.aborted.clear();
+  records.offset = records.next_offset = offset.value;
   for (int tries = 0; tries < kReadTriesMax; ++tries) {
     const auto reading = std::make_shared<Reading>();
     SLIP_RETURN_IF_ERROR(LookAt(partition, [reading, offset, bytes_max, flush_mode](PartitionLog& log) {
-      reading->slice =
-          log.Read(offset, Publishable(OffsetsOf(log), flush_mode).high_watermark, bytes_max, EmptyBatches::kSkip);
+      const Offset end = std::min(Publishable(OffsetsOf(log), flush_mode).high_watermark, log.last_stable_offset());
+      reading->slice = log.Read(offset, end, bytes_max, EmptyBatches::kSkip);
+      if (reading->slice.ok()) reading->aborted = log.AbortedTransactions(offset, *reading->slice);
       reading->truncations = log.truncations();
     }));
     SLIP_RETURN_IF_ERROR(reading->slice.status());
     const LogSlice& slice = *reading->slice;
     if (slice.bytes == 0) return absl::OkStatus();
+    SLIP_RETURN_IF_ERROR(reading->aborted.status());
 
     records.batches.resize(slice.bytes);
     SLIP_ASSIGN_OR_RETURN(const size_t read, slice.file->ReadAt(records.batches, slice.position));
@@ -71,6 +77,9 @@ absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offs
     const auto truncations = std::make_shared<uint64_t>();
     SLIP_RETURN_IF_ERROR(LookAt(partition, [truncations](PartitionLog& log) { *truncations = log.truncations(); }));
     if (read < slice.bytes || *truncations != reading->truncations) continue;
+
+    for (const AbortedTransactionEntry& entry : *reading->aborted)
+      records.aborted.push_back({entry.producer_id, entry.first_offset.value});
     return Annotate(KeepWholeBatches(records.batches, slice.position, records.next_offset), partition.ToString());
   }
   records.batches.clear();

@@ -17,7 +17,7 @@ from pathlib import Path
 from bundle import HOME_OF_LIBRARIES, check_glibc, conda_licences, debian_licences, needed_by, output_of, with_other_prefix
 
 ROOT = Path(__file__).resolve().parent.parent
-SONAME = "libslipstream.so.1"  # as in cmake/c_library.cmake
+SONAME = "libslipstream.so.2"  # as in cmake/c_library.cmake
 OF_GLIBC = ["-lpthread", "-ldl", "-lrt", "-lm"]  # the files in library/ name them too
 OF_CONDA = ["libssl.a", "libcrypto.a", "libzstd.a", "libz.a"]
 OF_GCC = ["libstdc++.a", "libgcc_eh.a", "libgcc.a"]

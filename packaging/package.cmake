@@ -1,6 +1,6 @@
 # Packages: scripts/build release packages writes them to build/release/packages
 #   slipstream         program, man pages, completion for three shells, systemd units, examples
-#   libslipstream1     the shared library, for programs that use the C interface
+#   libslipstream2     the shared library, for programs that use the C interface
 #   libslipstream-dev  the other libraries, and headers
 #   a tar with all three, for other systems than Debian
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)

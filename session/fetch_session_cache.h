@@ -32,6 +32,7 @@ class FetchContext {
   // The partitions to read. In a session these are not all: see LeaderFetchSession::Rest.
   SessionPartitions& partitions() { return session_ != nullptr ? session_->partitions() : partitions_; }
   LeaderFetchSession* session() const { return session_.get(); }  // nullptr: a full request
+  bool opens_session() const { return opens_session_; }           // if the cache has room
   bool empty() const { return session_ == nullptr && partitions_.empty(); }
 
  private:

@@ -45,6 +45,8 @@ class GroupCoordinator {
   void Handle(const LeaveGroupRequest& request, LeaveGroupResponse& response);
   // `rights`: to the topics. Those to groups are checked before.
   void Handle(const OffsetCommitRequest& request, OffsetCommitResponse& response, const ClientRights& rights = {});
+  // Waits until the offsets of that response are on the disk. If the fsync fails, the response gets an error.
+  asio::awaitable<void> SyncCommit(IoQueue& queue, OffsetCommitResponse& response);
   void Handle(const OffsetFetchRequest& request, OffsetFetchResponse& response, const ClientRights& rights = {});
   // Lists the groups that the client may see.
   void Handle(const ListGroupsRequest& request, ListGroupsResponse& response, const ClientRights& rights = {});
@@ -99,6 +101,7 @@ class GroupCoordinator {
   KafkaError CheckCommit(const OffsetCommitRequest& request);
   KafkaError CheckCommitted(const std::string& topic, const OffsetCommitPartition& partition,
                             const ClientRights& rights) const;
+  void FailCommit(const absl::Status& why, OffsetCommitResponse& response);
   // Returns kNone if the group exists and has no members.
   KafkaError CheckIsEmpty(const std::string& name);
 

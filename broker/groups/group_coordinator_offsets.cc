@@ -195,8 +195,17 @@ void GroupCoordinator::Handle(const OffsetCommitRequest& request, OffsetCommitRe
   const absl::Status written = stored == nullptr
                                    ? absl::UnavailableError("")
                                    : stored->Commit(request.group_id, committed, HasMembers(request.group_id));
-  if (written.ok()) return;
-  TellOnce(written);
+  if (!written.ok()) FailCommit(written, response);
+}
+
+asio::awaitable<void> GroupCoordinator::SyncCommit(IoQueue& queue, OffsetCommitResponse& response) {
+  if (offsets_ == nullptr) co_return;
+  const absl::Status synced = co_await offsets_->Sync(queue);
+  if (!synced.ok()) FailCommit(synced, response);
+}
+
+void GroupCoordinator::FailCommit(const absl::Status& why, OffsetCommitResponse& response) {
+  TellOnce(why);
   for (CommittedOffsetsOfTopic& topic : response.topics)
     for (CommittedOffset& partition : topic.partitions)
       if (partition.error_code == KafkaError::kNone) partition.error_code = KafkaError::kCoordinatorNotAvailable;

@@ -45,7 +45,7 @@ class GroupOffsets {
   static absl::StatusOr<std::unique_ptr<GroupOffsets>> Open(FileIo& io, const std::filesystem::path& log_dir,
                                                             Clock& clock = SystemClock());
 
-  // Stores the offsets, all or none: like records, they are in the page cache then. `has_members`: of the group.
+  // Stores the offsets, all or none. They are in the page cache until Sync. `has_members`: of the group.
   absl::Status Commit(const std::string& group, const OfGroup& offsets, bool has_members = false);
   // Forgets those offsets of the groups for which `is_old` is true, as durably as Commit stores them.
   absl::Status Forget(const std::vector<std::string>& groups, absl::FunctionRef<bool(const TopicPartition&)> is_old);
@@ -53,6 +53,8 @@ class GroupOffsets {
   // which groups have members, so make one every minute.
   absl::Status ForgetExpired(std::chrono::milliseconds retention,
                              absl::FunctionRef<bool(const std::string& group)> has_members);
+  // Makes all changes so far durable. Callers that wait share an fsync.
+  asio::awaitable<absl::Status> Sync(IoQueue& queue) { return backend_->SyncFile(queue); }
   // Returns true if most entries of the file are obsolete. Then call Shrink.
   bool IsMostlyObsolete() const { return backend_->HasLargeFile(); }
   // Replaces the file by a small one, without blocking the thread. Offsets may be committed meanwhile.

@@ -9,13 +9,15 @@
 namespace slipstream {
 namespace {
 
-// Batches up to this size are copied together: that costs less than a write for each. Larger ones are never copied.
+// Batches up to this size are copied together: that costs less than a write for each. Larger ones are copied only if
+// they are borrowed, since the log writes offsets and its leader epoch into a run.
 constexpr size_t kGroupedBatchBytesMax = 8 << 10;
 constexpr size_t kRunBytesMax = kWriteNowBytesMax;
+constexpr size_t kKeptBufferBytesMax = 2 << 20;
 
 // Returns kNone if the batch can be appended as far as transactions are concerned.
 KafkaError CheckTransaction(const HostedPartition& partition, const BatchAppend& append, const ProducerState* known) {
-  const RecordBatchView batch(append.batch);
+  const RecordBatchView batch(append.batch());
   if (!batch.is_transactional())
     return known != nullptr && known->transaction_first_offset ? KafkaError::kInvalidTxnState : KafkaError::kNone;
   if (IsInTransaction(known, batch.producer_epoch())) return KafkaError::kNone;
@@ -37,7 +39,7 @@ void RefuseIfOutOfPlace(const HostedPartition& partition, BatchAppend& append, c
     return append.Refuse(error, "the transaction has ended since the batch arrived");
   if (error != KafkaError::kNone) return append.Refuse(error);
 
-  const FirstBatches::Verdict first = partition.first_batches.Check(RecordBatchView(append.batch), log_end);
+  const FirstBatches::Verdict first = partition.first_batches.Check(RecordBatchView(append.batch()), log_end);
   if (first == FirstBatches::Verdict::kMustRetry) append.Refuse(KafkaError::kNotEnoughReplicas, kLacksEarlierBatches);
   if (first == FirstBatches::Verdict::kOutOfOrder) append.Refuse(KafkaError::kOutOfOrderSequenceNumber);
 }
@@ -95,27 +97,28 @@ bool AppendGroup::Admit() {
 
   if (!scratch_.producers.empty()) scratch_.producers.clear();
   Offset run_end = partition_->log.log_end_offset();
-  while (!waiting_.empty() && HasRoomFor(waiting_.front().batch))
+  while (!waiting_.empty() && HasRoomFor(waiting_.front()))
     if (!TakeNext(waiting_.front(), run_end)) return !admitted_.empty();
   return true;
 }
 
 // A batch above segment.bytes gets a run of its own, because the log refuses the whole run.
-bool AppendGroup::HasRoomFor(ByteSpan batch) const {
+bool AppendGroup::HasRoomFor(const BatchAppend& append) const {
   if (run_.empty()) return true;
-  const size_t bytes_max = std::min(kGroupedBatchBytesMax, static_cast<size_t>(partition_->log.config().segment_bytes));
-  const bool is_run_of_small = !buffer_.empty() || run_.size() <= bytes_max;
-  return is_run_of_small && batch.size() <= bytes_max && run_.size() + batch.size() <= kRunBytesMax;
+  const size_t bytes_max = std::min(append.is_borrowed() ? kRunBytesMax : kGroupedBatchBytesMax,
+                                    static_cast<size_t>(partition_->log.config().segment_bytes));
+  const size_t bytes = append.batch().size();
+  return std::max(bytes, first_bytes_) <= bytes_max && run_.size() + bytes <= kRunBytesMax;
 }
 
 asio::awaitable<void> AppendGroup::ReadSequence(IoQueue& queue) {
-  const RecordBatchView batch(waiting_.front().batch);
+  const RecordBatchView batch(waiting_.front().batch());
   const auto check = [&] { read_sequence_ = CheckSequence(partition_->log, batch); };
   co_await partition_->log.ReadFiles(queue, check);
 }
 
 bool AppendGroup::TakeNext(BatchAppend& append, Offset& run_end) {
-  const RecordBatchView batch(append.batch);
+  const RecordBatchView batch(append.batch());
   const int64_t producer = batch.producer_id();
   absl::StatusOr<SequenceVerdict> sequence = SequenceVerdict{};
   const ProducerState* known = nullptr;
@@ -146,7 +149,7 @@ bool AppendGroup::TakeNext(BatchAppend& append, Offset& run_end) {
   if (append.is_duplicate_) return true;
 
   run_end = append.end();
-  AddToRun(append.batch);
+  AddToRun(append);
   if (producer >= 0 && !waiting_.empty()) {
     ProducerState after = known == nullptr ? ProducerState{} : *known;
     after.Apply(batch, base_offset);
@@ -158,7 +161,7 @@ bool AppendGroup::TakeNext(BatchAppend& append, Offset& run_end) {
 bool AppendGroup::Refuses(BatchAppend& append, const absl::StatusOr<SequenceVerdict>& sequence,
                           const ProducerState* known, bool is_in_run, Offset run_end) {
   HostedPartition& partition = *partition_;
-  const RecordBatchView batch(append.batch);
+  const RecordBatchView batch(append.batch());
   const bool is_first_of_producer = batch.producer_id() >= 0 && !is_in_run;
   const absl::Status earlier = is_first_of_producer ? partition.failed_batches.Check(batch) : absl::OkStatus();
 
@@ -184,9 +187,11 @@ bool AppendGroup::Refuses(BatchAppend& append, const absl::StatusOr<SequenceVerd
   return append.stage() == BatchAppend::Stage::kEnded;
 }
 
-void AppendGroup::AddToRun(std::span<std::byte> batch) {
-  if (run_.empty()) {
-    run_ = batch;
+void AppendGroup::AddToRun(BatchAppend& append) {
+  const ByteSpan batch = append.batch();
+  if (run_.empty()) first_bytes_ = batch.size();
+  if (run_.empty() && !append.is_borrowed()) {
+    run_ = append.Writable();
     return;
   }
 
@@ -210,7 +215,7 @@ void AppendGroup::OnWritten(const absl::Status& written, const asio::any_io_exec
   for (BatchAppend& append : admitted_) {
     if (!is_in_log(append)) continue;
     OnInLog(append);
-    if (!append.is_duplicate_) bytes += append.batch.size();
+    if (!append.is_duplicate_) bytes += append.batch().size();
     // Before the partition hears of the batches, because a flush holds the high watermark back.
     append.awaits_flush_ = flushes_.StartIfDue(partition, append.end(), append.terms.flush, executor);
   }
@@ -230,24 +235,22 @@ void AppendGroup::OnWritten(const absl::Status& written, const asio::any_io_exec
   }
 
   run_ = {};
-  if (buffer_.capacity() > scratch_.buffer.capacity()) buffer_.swap(scratch_.buffer);
+  if (buffer_.capacity() > scratch_.buffer.capacity() && buffer_.capacity() <= kKeptBufferBytesMax)
+    buffer_.swap(scratch_.buffer);
   buffer_ = std::vector<std::byte>();
   if (!written.ok() && !absl::IsInvalidArgument(written)) partition.on_write_failed();
 }
 
 void AppendGroup::OnInLog(BatchAppend& append) {
   HostedPartition& partition = *partition_;
-  const RecordBatchView batch(append.batch);
-  append.answer->base_offset = BaseOffsetOf(append.batch, append.end());
+  const RecordBatchView batch(append.batch());
+  append.answer->base_offset = BaseOffsetOf(append.batch(), append.end());
   if (append.terms.acks != -1) partition.confirmed_end = std::max(partition.confirmed_end, append.end());
   if (append.is_duplicate_) {
     append.answer->log_append_time_ms = batch.max_timestamp();  // with which Kafka tells that it had the batch already
     return;
   }
 
-  // The log may have got a copy of the batch.
-  StampBaseOffset(append.batch, append.answer->base_offset);
-  StampLeaderEpoch(append.batch, RecordBatchView(run_).partition_leader_epoch());
   if (batch.producer_id() < 0) return;
   if (append.beginning.ticket) partition.beginning.Leave(batch.producer_id());
   partition.first_batches.OnAppended(batch);
@@ -258,7 +261,7 @@ void AppendGroup::OnNotWritten(BatchAppend& append, const absl::Status& why) {
   if (absl::IsInvalidArgument(why))  // it is larger than segment.bytes
     return append.Refuse(KafkaError::kRecordListTooLarge, why.message());
 
-  const RecordBatchView batch(append.batch);
+  const RecordBatchView batch(append.batch());
   FailedBatches& failed = partition_->failed_batches;
   if (!append.is_duplicate_ && failed.Check(batch).ok()) failed.OnFailed(batch, why);  // the first of its producer
   append.Refuse(KafkaError::kKafkaStorageError, why.message());

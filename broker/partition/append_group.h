@@ -22,7 +22,7 @@ namespace slipstream {
 // What the groups of a thread have in common.
 struct AppendScratch {
   absl::flat_hash_map<int64_t, ProducerState> producers;  // as they will be after the run that is being admitted
-  std::vector<std::byte> buffer;                          // a group borrows it for a run of several batches
+  std::vector<std::byte> buffer;                          // a group borrows it for a run that it must copy
 };
 
 class AppendGroup {
@@ -58,13 +58,13 @@ class AppendGroup {
   using Appends = boost::intrusive::list<BatchAppend, boost::intrusive::constant_time_size<false>>;
 
   void StopBeingJoinable();
-  bool HasRoomFor(ByteSpan batch) const;
+  bool HasRoomFor(const BatchAppend& append) const;
   // Returns false, and changes nothing, if the batch has to wait for the next run.
   bool TakeNext(BatchAppend& append, Offset& run_end);
   // Refuses the batch and returns true if it may not be appended. `is_in_run`: its producer has a batch in this run.
   bool Refuses(BatchAppend& append, const absl::StatusOr<SequenceVerdict>& sequence, const ProducerState* known,
                bool is_in_run, Offset run_end);
-  void AddToRun(std::span<std::byte> batch);
+  void AddToRun(BatchAppend& append);
   void OnInLog(BatchAppend& append);
   void OnNotWritten(BatchAppend& append, const absl::Status& why);
 
@@ -79,6 +79,7 @@ class AppendGroup {
   Appends waiting_, admitted_;
   std::optional<absl::StatusOr<SequenceVerdict>> read_sequence_;  // of the first waiting batch
   std::span<std::byte> run_;                                      // the only batch itself, or in buffer_
+  size_t first_bytes_ = 0;                                        // of the run's first batch
   std::vector<std::byte> buffer_;
 };
 

@@ -27,13 +27,23 @@ std::string DescribeMissingFollowers(const InSyncReplicas& replicas, Offset end)
 
 }  // namespace
 
+std::span<std::byte> BatchAppend::Writable() {
+  if (is_borrowed()) Replace({batch_.begin(), batch_.end()});
+  return writable_;
+}
+
+void BatchAppend::Replace(std::vector<std::byte> batch) {
+  copy_ = std::move(batch);
+  batch_ = writable_ = copy_;
+}
+
 void BatchAppend::Become(Stage stage) {
   SLIP_CHECK(stage > stage_);
   if (stage_ == Stage::kWriting) {
     list_base_hook::unlink();
     answer->log_start_offset = partition_->log.log_start_offset();
   }
-  if (stage > Stage::kWriting && !recompressed.empty()) recompressed = std::vector<std::byte>();
+  if (stage > Stage::kWriting && is_copy()) Replace({});
   if (stage == Stage::kEnded) use_.reset();
   OnStage(std::exchange(stage_, stage));
 }

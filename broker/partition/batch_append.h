@@ -41,10 +41,20 @@ class BatchAppend
 
   // Offsets and the leader epoch are written into `bytes`. They and `response` must stay until the stage is kEnded.
   BatchAppend(std::span<std::byte> bytes, const AppendTerms& request_terms, PartitionProduceResponse& response)
-      : HighWatermarkWait(Offset{}), batch(bytes), terms(request_terms), answer(&response) {}
+      : HighWatermarkWait(Offset{}), terms(request_terms), answer(&response), batch_(bytes), writable_(bytes) {}
+  // Does the same for bytes that are only read, because others may use them meanwhile.
+  BatchAppend(ByteSpan bytes, const AppendTerms& request_terms, PartitionProduceResponse& response)
+      : HighWatermarkWait(Offset{}), terms(request_terms), answer(&response), batch_(bytes) {}
   virtual ~BatchAppend() = default;
 
   Stage stage() const { return stage_; }
+  ByteSpan batch() const { return batch_; }  // valid until the batch is written
+  bool is_borrowed() const { return writable_.empty(); }
+  bool is_copy() const { return !copy_.empty(); }
+  // Returns the batch for a change of its header. Copies a borrowed one first.
+  std::span<std::byte> Writable();
+  void Replace(std::vector<std::byte> batch);  // with a recompressed one
+
   // Ends the append with this error. REQUIRES: it is not in the log.
   void Refuse(KafkaError error, absl::string_view message = {});
   // Stops waiting for the replicas, after the timeout or when the client has left. No effect in other stages.
@@ -52,8 +62,6 @@ class BatchAppend
   // Ends the append in any stage, and calls nothing. For a thread that has failed, and runs no more coroutines.
   void Abandon();
 
-  std::span<std::byte> batch;
-  std::vector<std::byte> recompressed;  // the memory of `batch`, unless that is the caller's
   AppendTerms terms;
   TransactionBeginning beginning;
   PartitionProduceResponse* answer;
@@ -76,6 +84,9 @@ class BatchAppend
   Offset end() const { return offset(); }  // after the batch; of a duplicate, after the first copy
   bool IsReplicated() const { return partition_->log.high_watermark() >= end(); }
 
+  ByteSpan batch_;
+  std::span<std::byte> writable_;  // the same bytes; empty while they are borrowed
+  std::vector<std::byte> copy_;    // their memory, unless that is the caller's
   HostedPartition* partition_ = nullptr;
   MovableUse use_;  // of partition_, from kWriting until kEnded
   Stage stage_ = Stage::kNew;

@@ -59,12 +59,13 @@ bool InSyncReplicas::OnFetch(BrokerId replica, Offset offset, Offset log_end, Ti
   Follower& follower = found->second;
   const bool is_paused = follower.log_end < Offset{0} && now < follower.fetched_at && !IsInSync(replica);
   if (is_paused) return true;
-  if (offset >= log_end)
+  if (offset >= log_end && follower.answered_round == round_)
     follower.caught_up_at = std::max(follower.caught_up_at, now);
-  else if (offset >= follower.leader_end_at_fetch)
+  else if (offset >= follower.leader_end_at_fetch && follower.answered_round >= follower.round_at_fetch)
     follower.caught_up_at = std::max(follower.caught_up_at, follower.fetched_at);
   follower.log_end = offset;
   follower.leader_end_at_fetch = std::max(follower.leader_end_at_fetch, log_end);
+  follower.round_at_fetch = round_;
   follower.fetched_at = now;
   follower.has_fetched = true;
   follower.compacted = std::min(follower.compacted, offset);
@@ -94,6 +95,24 @@ void InSyncReplicas::OnRestarted(BrokerId replica) {
   if (found == followers_.end()) return;
   found->second.log_end = found->second.log_start = found->second.compacted = Offset{-1};
   found->second.fetched_at = {};  // ends a pause: the controller has refused another process
+}
+
+bool InSyncReplicas::OnRoundAnswered(BrokerId replica, uint64_t round) {
+  const auto found = followers_.find(replica);
+  if (found == followers_.end() || round <= found->second.answered_round) return false;
+  found->second.answered_round = round;
+  return true;
+}
+
+bool InSyncReplicas::OwesAnswer(BrokerId replica) const {
+  const auto found = followers_.find(replica);
+  return found != followers_.end() && found->second.answered_round < round_;
+}
+
+bool InSyncReplicas::IsAnswered(uint64_t round) const {
+  return std::ranges::all_of(followers_, [&](const auto& entry) {
+    return entry.second.answered_round >= round || !CountsAsInSync(entry.first);
+  });
 }
 
 Offset InSyncReplicas::LowWatermark(Offset log_start, const std::function<bool(BrokerId)>& is_alive) const {

@@ -10,6 +10,10 @@
 //
 //   ISR 1,2    proposed 1,2,3   waits for broker 3 at once
 //   ISR 1,2,3  proposed 1,2     waits for broker 3 until the controller has agreed
+//
+// A round proves that this broker still leads, without a write and without a clock. Each later leader comes from the
+// maximal ISR, and stops fetching before it leads. So if each member has sent a fetch after the round began, no other
+// leader had committed anything by then.
 #pragma once
 
 #include <algorithm>
@@ -54,6 +58,7 @@ class InSyncReplicas {
   // Tracking the followers.
 
   // Records a fetch at `offset`: the follower has all records below it. Returns false if `replica` is not a follower.
+  // Call OnRoundAnswered first, since an open round counts as lag.
   bool OnFetch(BrokerId replica, Offset offset, Offset log_end, TimePoint now);
   // Records that the follower was still caught up at `when`. Call it when an idle partition gets records, because fetch
   // sessions skip OnFetch for idle partitions. Has an effect only if the last OnFetch had the same `offset`.
@@ -64,6 +69,20 @@ class InSyncReplicas {
   void OnCompacted(BrokerId replica, Offset compacted);
   // Forgets the follower's offsets: it may have lost its newest records in the restart.
   void OnRestarted(BrokerId replica);
+
+  // Rounds. They are numbered from 1, and an answer to a round answers all earlier ones too.
+
+  uint64_t BeginRound() { return ++round_; }
+  uint64_t round() const { return round_; }  // the newest
+  // Records a fetch in this leader epoch that the follower has sent after `round` began. Returns true if that is news.
+  bool OnRoundAnswered(BrokerId replica, uint64_t round);
+  // Returns true if `replica` is a follower, and has yet to answer the newest round.
+  bool OwesAnswer(BrokerId replica) const;
+  // Returns true if all followers in the maximal ISR have answered `round`.
+  bool IsAnswered(uint64_t round) const;
+  // Returns true if `round` proves that this broker leads. Below min.insync.replicas the controller may elect a replica
+  // outside the ISR.
+  bool IsProven(uint64_t round, int32_t min_isr) const { return HasEnough(min_isr) && IsAnswered(round); }
 
   // Watermarks.
 
@@ -162,6 +181,10 @@ class InSyncReplicas {
     // True if it has fetched since the last Lead or OnDecided. Outside the maximal ISR, only such a follower can delay
     // the high watermark. `is_alive` is not enough, because some controllers never report dead brokers.
     bool has_fetched = false;
+
+    // The newest round that it has answered, and the newest round at its last fetch. They count for `caught_up_at` as
+    // `log_end` and `leader_end_at_fetch` do.
+    uint64_t answered_round = 0, round_at_fetch = 0;
   };
 
   // Returns the effective min.insync.replicas: never more than there are replicas.
@@ -169,7 +192,8 @@ class InSyncReplicas {
     return std::min(static_cast<size_t>(std::max(min_isr, 1)), set_.replicas.size());
   }
   bool IsCaughtUp(const Follower& follower, Offset log_end, TimePoint now) const {
-    return follower.log_end == log_end || now - follower.caught_up_at <= lag_max_;
+    const bool has_all = follower.log_end == log_end && follower.answered_round == round_;
+    return has_all || now - follower.caught_up_at <= lag_max_;
   }
   bool MayJoin(BrokerId replica, const Follower& follower, Offset high_watermark, Offset log_end) const;
   // Aborts unless the proposal that was just made is safe. `set_` comes from outside, so it may hold anything.
@@ -178,6 +202,7 @@ class InSyncReplicas {
   BrokerId self_;
   std::chrono::milliseconds lag_max_;  // replica.lag.time.max.ms
   bool alone_ = false;                 // see StayAlone
+  uint64_t round_ = 0;                 // never falls, not even in a new leader epoch
 
   // The last state from the controller. Invariant: only Lead and OnDecided change it, never a proposal.
   ReplicaSet set_;

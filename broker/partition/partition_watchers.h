@@ -9,8 +9,9 @@ namespace slipstream {
 
 struct PartitionChange {
   uint64_t appended_bytes = 0;
-  bool committed = false;  // the high watermark has risen; if records were appended too, all of them are committed
-  bool altered = false;    // leader epoch, replicas or log start offset have changed, or the leadership ends
+  bool committed = false;       // the high watermark has risen; if records were appended too, all of them are committed
+  bool altered = false;         // leader epoch, replicas or log start offset have changed, or the leadership ends
+  bool asks_followers = false;  // a round has begun (InSyncReplicas), so their waiting fetches must return
 
   // Leaves out records that the replication quota holds back. Otherwise they would end the wait, the response would
   // lack them, and the follower would fetch again at once, for ever (RQ-09).

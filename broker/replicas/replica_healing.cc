@@ -70,7 +70,7 @@ bool ReplicaManager::Healing::MayCopyAgain(const AssignedPartition& state) const
   const int32_t own_min_isr = config.config_of ? config.config_of(state.partition.topic).min_isr : config.min_isr;
   const bool is_next_epoch = state.leader_epoch.value == replica->state.leader_epoch.value + 1;
   const bool is_left_out = state.HasReplica(config.broker) && !absl::c_linear_search(state.isr, config.broker);
-  const bool others_commit = std::ssize(state.isr) >= std::max(own_min_isr, state.min_isr);
+  const bool others_commit = std::ssize(state.isr) >= state.MinIsr(own_min_isr);
   return is_next_epoch && state.leader == replica->state.leader && is_left_out && others_commit;
 }
 

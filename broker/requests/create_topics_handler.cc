@@ -51,7 +51,9 @@ ApiError CheckNewTopic(const CreatableTopic& topic, int16_t version, TopicCatalo
   for (const CreatableTopicConfig& config : topic.configs)
     if (!config.value) return {KafkaError::kInvalidConfig, absl::StrCat(config.name, " has no value")};
   if (ApiError settings = CheckSettingsOf(topic, catalog.defaults()); !settings.ok()) return settings;
-  return topic.assignments.empty() ? CheckCounted(topic, version) : CheckAssigned(topic);
+  if (ApiError placed = topic.assignments.empty() ? CheckCounted(topic, version) : CheckAssigned(topic); !placed.ok())
+    return placed;
+  return CheckEnoughReplicas(1, ApplyTopicSettings(SettingsOf(topic), catalog.defaults())->min_isr);
 }
 
 // `room`: how many new partitions the request may still have; those of this topic are taken from it.
@@ -99,6 +101,14 @@ TopicSettings SettingsOf(const CreatableTopic& topic) {
   TopicSettings settings;
   for (const CreatableTopicConfig& config : topic.configs) settings[config.name] = config.value.value_or("");
   return settings;
+}
+
+ApiError CheckEnoughReplicas(int64_t replicas, int32_t min_isr) {
+  if (replicas >= min_isr) return {};
+  return {KafkaError::kInvalidReplicationFactor,
+          absl::StrCat("replication factor ", replicas, " is below min.insync.replicas=", min_isr,
+                       ", so fewer replicas would acknowledge a record; raise the factor, or set min.insync.replicas=",
+                       replicas, " for this topic")};
 }
 
 ApiError CheckSettingsOf(const CreatableTopic& topic, const TopicConfig& defaults) {

@@ -21,6 +21,8 @@ ApiError CheckPartitionsOf(const CreateTopicsRequest& request, int32_t num_parti
 
 TopicSettings SettingsOf(const CreatableTopic& topic);
 ApiError CheckSettingsOf(const CreatableTopic& topic, const TopicConfig& defaults);
+// Refuses a new partition with fewer replicas than the min.insync.replicas that a user has set.
+ApiError CheckEnoughReplicas(int64_t replicas, int32_t min_isr);
 
 asio::awaitable<void> HandleCreateTopics(const CreateTopicsRequest& request, int16_t version, TopicCatalog& catalog,
                                          IoQueue& queue, CreateTopicsResponse& response);

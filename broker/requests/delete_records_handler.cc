@@ -34,12 +34,10 @@ struct DeletedRecords {
     });
   }
   bool IsReplicated() const { return partition->replicas.MayCommit(partition->min_isr) && LowWatermark() >= end; }
-  void GiveUp(KafkaError why) const {
-    if (wait != DeletionWait::kIsrIfPossible) answer->error_code = why;
-  }
   void Settle() const {
     answer->low_watermark = LowWatermark();
-    if (!IsReplicated()) GiveUp(partition->leaving ? KafkaError::kNotLeaderOrFollower : KafkaError::kRequestTimedOut);
+    if (!IsReplicated())
+      answer->error_code = partition->leaving ? KafkaError::kNotLeaderOrFollower : KafkaError::kRequestTimedOut;
   }
 };
 
@@ -63,7 +61,7 @@ asio::awaitable<std::vector<DeletedRecords>> StoreDeletions(TopicCatalog& catalo
     if (!stored.ok() || is_offline) {
       deleted.answer->error_code = KafkaError::kKafkaStorageError;
     } else if (deleted.partition == nullptr || deleted.partition->log.topic_id() != deleted.topic_id) {
-      deleted.GiveUp(KafkaError::kNotLeaderOrFollower);
+      deleted.answer->error_code = KafkaError::kNotLeaderOrFollower;
     } else {
       deleted.use = std::make_unique<PartitionUse>(deleted.partition->users);
       still_led.push_back(std::move(deleted));

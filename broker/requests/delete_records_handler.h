@@ -11,9 +11,8 @@ namespace slipstream {
 // Which followers must have stored the new log start offset for a success. The ISR must also have min.insync.replicas
 // members, since replicas outside a smaller one may still lead.
 enum class DeletionWait {
-  kLiveReplicas,   // the ISR, and all others that are alive
-  kIsr,            // for a broker that does not know who is alive
-  kIsrIfPossible,  // waits likewise, but also succeeds at the timeout, or when another broker leads
+  kLiveReplicas,  // the ISR, and all others that are alive
+  kIsr,           // for a broker that does not know who is alive
 };
 
 // Returns once this broker has stored the new log start offsets, and then waits for the followers until the request's

@@ -33,7 +33,8 @@ bool HasAll(const HostedPartition& partition, Offset fetch_offset, const Partiti
   if (const std::optional<Offset> noted = partition.replicas.LogEndOf(replica)) {
     // Only a fetch proposes a follower for the ISR, so the partition must not rest for one that may join.
     const bool waits_to_join = !partition.replicas.IsInSync(replica) && partition.may_join_isr(replica);
-    return std::min(fetch_offset, *noted) >= partition.log.log_end_offset() && !waits_to_join;
+    return std::min(fetch_offset, *noted) >= partition.log.log_end_offset() && !waits_to_join &&
+           !partition.replicas.OwesAnswer(replica);
   }
   return fetch_offset >= (read_committed ? data.last_stable_offset : data.high_watermark);
 }
@@ -44,6 +45,13 @@ bool IsWithheld(const HostedPartition& partition, BrokerId replica, Offset offse
   if (replica == kRepairingReplica && partition.log.ShowsCompaction()) return true;
   const bool is_broker = replica >= BrokerId{0} || replica == kRepairingReplica;
   return is_broker && partition.withholds_holes && partition.log.IsInDoubt(offset);
+}
+
+// Returns true if only a response lets the follower answer the newest round. Without a session it cannot answer.
+bool AwaitsResponse(const HostedPartition& partition, const SessionPartition& wanted, BrokerId replica,
+                    const FetchContext& context) {
+  if (SessionWatch::RoundOfLastResponse(wanted) == partition.replicas.round()) return false;
+  return partition.replicas.OwesAnswer(replica) && (context.session() != nullptr || context.opens_session());
 }
 
 // Replicas delete their records too once they know, and a DeleteRecords request may wait for that.
@@ -96,6 +104,8 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
     for (PartitionRead& read : pass.reads) read.records = {};
     if (co_await Park(context, pass, limits, deadline, client) == Completion::kClientLeft) co_return;
   }
+  if (limits.replica >= BrokerId{0} && !context.Superseded())
+    std::ranges::for_each(context.partitions(), SessionWatch::OnResponse);
   const std::vector<size_t> named = sessions_.Answer(context, pass.data, now, response);
   CountForQuota(named, pass, limits.replica);
   if (limits.replica >= BrokerId{0}) replicated_bytes_ += static_cast<uint64_t>(pass.bytes);
@@ -192,6 +202,7 @@ void FetchHandler::Read(FetchContext& context, const Limits& limits, FollowedRea
       pass.respond_now |= limits.replica >= BrokerId{0} && LogStartMoved(*wanted, data);
     }
     pass.bytes += static_cast<int64_t>(read.records.bytes);
+    pass.respond_now |= read.partition != nullptr && AwaitsResponse(*read.partition, *wanted, limits.replica, context);
     pass.respond_now |= read.has_more && read.records.bytes > 0;
     pass.respond_now |= data.error_code != KafkaError::kNone || data.diverging_epoch.end_offset >= Offset{0} ||
                         data.preferred_read_replica >= BrokerId{0};
@@ -254,6 +265,9 @@ FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted
     if (asked.fetch_offset == log.log_start_offset() && !partition->replicas.IsInSync(limits.replica))
       partition->deleted_below = std::max(partition->deleted_below, asked.fetch_offset);
 
+    if (asked.current_leader_epoch == partition->leader_epoch && SessionWatch::PartitionOf(wanted) == partition)
+      partition->OnRoundAnswered(limits.replica, SessionWatch::RoundOfLastResponse(wanted));
+
     const bool was_changing = partition->replicas.is_changing();
     partition->OnFollowerFetch(limits.replica, asked, limits.now);
     // It joins the ISR. An election by logs needs its high watermark to tell that its records are committed.
@@ -313,6 +327,7 @@ asio::awaitable<Completion> FetchHandler::Park(FetchContext& context, const Pass
   const bool is_follower = limits.replica >= BrokerId{0};
   // Consumers wait for committed records. How many of them a follower's fetch has committed is not counted: look again.
   DelayedOperation fetch([missing = limits.bytes_min - pass.bytes, is_follower](const PartitionChange& change) mutable {
+    if (change.asks_followers) return is_follower;
     if (change.altered || (!is_follower && change.committed && change.appended_bytes == 0)) return true;
     if (is_follower || change.committed) missing -= static_cast<int64_t>(change.appended_bytes);
     return missing <= 0;

@@ -99,7 +99,7 @@ class FetchHandler {
     int64_t bytes = 0;
     int64_t throttled_bytes = 0;  // those of them that the replication quota limits
     // A partition has an error, a diverging epoch, another broker to read from or, for a follower, an offset that it
-    // needs now.
+    // needs now or a round to answer.
     bool respond_now = false;
     std::vector<ColdPartition> cold;
     bool must_search = false;                                          // even if other partitions have records

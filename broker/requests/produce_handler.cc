@@ -65,13 +65,12 @@ ProduceVerdict ForProducer(KafkaError error, int16_t version) {
 }
 
 // Retention and searches by time go by the header, and some producers leave its largest timestamp unset (LOG-78).
-void StampTime(std::span<std::byte> batch, Timestamp of_records, const TopicConfig& topic, Clock& clock,
-               PartitionProduceResponse& answer) {
+void StampTime(BatchAppend& append, Timestamp of_records, const TopicConfig& topic, Clock& clock) {
   if (topic.log.log_append_time) {
-    answer.log_append_time_ms = clock.WallTime();
-    StampLogAppendTime(batch, answer.log_append_time_ms);
-  } else if (RecordBatchView(batch).max_timestamp() != of_records) {
-    StampMaxTimestamp(batch, of_records);
+    append.answer->log_append_time_ms = clock.WallTime();
+    StampLogAppendTime(append.Writable(), append.answer->log_append_time_ms);
+  } else if (RecordBatchView(append.batch()).max_timestamp() != of_records) {
+    StampMaxTimestamp(append.Writable(), of_records);
   }
 }
 
@@ -170,7 +169,7 @@ std::optional<ProduceVerdict> ProduceHandler::CheckAndQueue(BatchAppend& append,
                                                             HostedPartition& partition,
                                                             const asio::any_io_executor& executor,
                                                             const ProduceVerdict* for_any_topic) {
-  const ByteSpan sent = append.batch;
+  const ByteSpan sent = append.batch();
   const bool compacted = partition.log.compacted();
   const int32_t bytes_max = topic.config.message_bytes_max;
   const RecordLimits limits = RecordLimitsOf(topic.config.log, catalog_.clock());
@@ -189,13 +188,14 @@ asio::awaitable<void> ProduceHandler::UnpackAndQueue(BatchAppend& append, const 
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   const HostedTopic* topic = FindTopic(data);
   const bool compacted = topic->Find(number)->log.compacted();
-  verdict = co_await FinishOnAnotherThread(RecordBatchView(append.batch), topic->config, compacted, verdict,
-                                           append.recompressed);
+  std::vector<std::byte> recompressed;
+  verdict =
+      co_await FinishOnAnotherThread(RecordBatchView(append.batch()), topic->config, compacted, verdict, recompressed);
 
   topic = FindTopic(data);  // it may have been deleted meanwhile
   HostedPartition* const partition = Find(topic, data, number, *append.answer);
   if (partition == nullptr) co_return append.Refuse(append.answer->error_code);
-  if (!append.recompressed.empty()) append.batch = append.recompressed;
+  if (!recompressed.empty()) append.Replace(std::move(recompressed));
   Queue(append, *topic, *partition, verdict, executor);
 }
 
@@ -206,7 +206,7 @@ void ProduceHandler::Queue(BatchAppend& append, const HostedTopic& topic, Hosted
     for (const int32_t record : verdict.records) append.answer->record_errors.push_back({record, std::nullopt});
     return append.Refuse(verdict.error, verdict.message);
   }
-  const RecordBatchView batch(append.batch);
+  const RecordBatchView batch(append.batch());
   if (batch.is_transactional() && !append.terms.has_transactional_id)
     return append.Refuse(KafkaError::kInvalidRequest, "a batch of a transaction came without a transactional.id");
 
@@ -218,7 +218,7 @@ void ProduceHandler::Queue(BatchAppend& append, const HostedTopic& topic, Hosted
   if (append.terms.acks == -1 && !partition.replicas.HasEnough(partition.min_isr))
     return append.Refuse(KafkaError::kNotEnoughReplicas);
 
-  StampTime(append.batch, verdict.max_timestamp, topic.config, catalog_.clock(), *append.answer);
+  StampTime(append, verdict.max_timestamp, topic.config, catalog_.clock());
   appends_.Add(partition, append, executor);
 }
 
@@ -287,7 +287,7 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
       }
       records_to_name -= answer.record_errors.size();
       // Such a batch may be far larger than its request, so only one is in memory at a time.
-      if (!append.recompressed.empty()) co_await appends.WaitUntilPast(BatchAppend::Stage::kWriting);
+      if (append.is_copy()) co_await appends.WaitUntilPast(BatchAppend::Stage::kWriting);
     }
   }
   co_await appends.Finish(client);

@@ -24,8 +24,7 @@ SessionReader::Waiting::~Waiting() {
 
 SessionWatch& SessionWatch::Ensure(LeaderFetchSession& session, SessionPartitions::iterator place,
                                    HostedPartition& partition) {
-  auto* const known = static_cast<SessionWatch*>(place->watch.get());
-  if (known != nullptr && known->is_linked()) return *known;
+  if (SessionWatch* const known = At(*place)) return *known;
   auto watch = std::make_unique<SessionWatch>(session, place, partition);
   SessionWatch& added = *watch;
   partition.watchers.Add(added);

@@ -43,8 +43,18 @@ class SessionWatch final : public SessionAttachment, public PartitionWatcher {
 
   // Returns the partition that the session watches at this place; nullptr: none, or it is gone.
   static HostedPartition* PartitionOf(const SessionPartition& place) {
-    const auto* const watch = static_cast<const SessionWatch*>(place.watch.get());
-    return watch != nullptr && watch->is_linked() ? &watch->partition_ : nullptr;
+    const SessionWatch* const watch = At(place);
+    return watch == nullptr ? nullptr : &watch->partition_;
+  }
+  // Returns the partition's newest round at the time of the session's last response; 0: none is known. A follower sends
+  // the next request of its session only after that response, so that request answers the round.
+  static uint64_t RoundOfLastResponse(const SessionPartition& place) {
+    const SessionWatch* const watch = At(place);
+    return watch == nullptr ? 0 : watch->round_of_response_;
+  }
+  // Call it when the session is about to respond, for each partition that does not rest.
+  static void OnResponse(const SessionPartition& place) {
+    if (SessionWatch* const watch = At(place)) watch->round_of_response_ = watch->partition_.replicas.round();
   }
 
   SessionWatch(LeaderFetchSession& session, SessionPartitions::iterator place, HostedPartition& partition)
@@ -55,11 +65,16 @@ class SessionWatch final : public SessionAttachment, public PartitionWatcher {
   void set_withheld(bool withheld) { withheld_ = withheld; }  // by the replication quota
 
  private:
+  static SessionWatch* At(const SessionPartition& place) {
+    auto* const watch = static_cast<SessionWatch*>(place.watch.get());
+    return watch != nullptr && watch->is_linked() ? watch : nullptr;
+  }
   SessionReader& reader() const { return static_cast<SessionReader&>(*session_.reader); }
 
   LeaderFetchSession& session_;
   SessionPartitions::iterator place_;
   HostedPartition& partition_;  // may be gone; then nobody calls OnChange
+  uint64_t round_of_response_ = 0;
   bool withheld_ = false;
 };
 

@@ -138,7 +138,7 @@ size_t MinIsrOf(const TopicPartition& partition, BrokerId leader, const Controll
     const auto setting = settings->second.find("min.insync.replicas");
     if (setting != settings->second.end() && !absl::SimpleAtoi(setting->second, &min_isr)) min_isr = 1;
   }
-  return std::min(static_cast<size_t>(std::max(min_isr, 1)), context.assignments.at(partition).size());
+  return std::min(static_cast<size_t>(std::max(min_isr, 1)), context.OriginOf(partition).size());
 }
 
 void SetIsr(const TopicPartition& partition, std::vector<BrokerId> isr, const ControllerContext& context,

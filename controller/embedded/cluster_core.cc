@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "controller/elections/eligible_replicas.h"
+#include "broker/topic_settings_table.h"
 #include "log/base/check.h"
 #include "log/base/status.h"
 
@@ -64,27 +64,23 @@ ClusterCore::ClusterCore(ClusterConfig config, StoredCluster stored, PieceLog pi
       timeouts_(config_.session_timeout),
       last_ticket_(FirstTicketOf(context().controller_epoch)) {}
 
-ApiError ClusterCore::CreateTopic(const WantedTopic& topic, bool validate_only) {
-  // Otherwise the first brokers that find a new controller would get all replicas, and perhaps too few.
+PartitionPlan ClusterCore::CreateTopic(const WantedTopic& topic, bool validate_only) {
+  // Otherwise the first brokers that find a new controller would get all replicas.
   if (topic.replicas.empty() && !context().topic_ids.contains(topic.name) && !context().awaited.empty())
-    return ExplainWaiting();
+    return {ExplainWaiting()};
 
-  const PartitionPlan plan = PlanTopic(topic, config_.topic_defaults, kDefaultReplicationFactor, context());
-  if (!plan.error.ok() || validate_only) return plan.error;
-
-  controller_.CreateTopic(topic.name, config_.new_id(), plan.replicas, topic.settings);
-  WarnOfSingleCopy(topic.name);
-  return {};
-}
-
-void ClusterCore::WarnOfSingleCopy(const std::string& topic) {
-  for (const TopicPartition& partition : context().PartitionsOf(topic)) {
-    const std::vector<BrokerId>& replicas = context().assignments.at(partition);
-    const auto commits_alone = [&](BrokerId leader) { return MinIsrOf(partition, leader, context()) == 1; };
-    if (replicas.size() > 1 && std::ranges::any_of(replicas, commits_alone))
-      return Notice(absl::StrCat("topic ", topic, " has min.insync.replicas=1, so a leader without followers ",
-                                 "acknowledges its own copy; set it to 2 to survive the loss of that disk"));
+  NewTopicDefaults defaults{.config = config_.topic_defaults};
+  if (config_.has_written_min_isr) defaults.written_min_isr = config_.topic_defaults.min_isr;
+  for (const auto& [broker, live] : context().brokers) {
+    const Session& session = sessions_.at(broker);
+    if (session.has_written_min_isr)
+      defaults.written_min_isr = std::max(defaults.written_min_isr, session.profile.min_isr);
   }
+
+  PartitionPlan plan = PlanTopic(topic, defaults, context());
+  if (plan.error.ok() && !validate_only)
+    controller_.CreateTopic(topic.name, config_.new_id(), plan.replicas, topic.settings);
+  return plan;
 }
 
 ApiError ClusterCore::WidenTopic(const std::string& topic, int32_t partitions) {
@@ -100,14 +96,21 @@ ApiError ClusterCore::ExplainWaiting() const {
                                                      context().awaited.begin()->value, "; try again")};
 }
 
-ApiError ClusterCore::ConfigureTopic(const std::string& topic, TopicSettings settings) {
+ApiError ClusterCore::AlterTopic(const std::string& topic, const SettingChanges& changes) {
   if (ApiError missing = CheckTopicExists(topic, context()); !missing.ok()) return missing;
-  if (const absl::Status checked = ApplyTopicSettings(settings, config_.topic_defaults).status(); !checked.ok())
+  const TopicSettings before = TopicEntryOf(topic, context())->settings;
+  TopicSettings after = before;
+  for (const auto& [name, value] : changes) {
+    if (value) {
+      after[name] = *value;
+    } else if (after.erase(name) == 0 && FindTopicSetting(name) == nullptr) {
+      return {KafkaError::kInvalidConfig, absl::StrCat("unknown topic setting '", name, "'")};
+    }
+  }
+  if (const absl::Status checked = CheckTopicSettings(after, before, config_.topic_defaults); !checked.ok())
     return {KafkaError::kInvalidConfig, std::string(checked.message())};
 
-  const TopicSettings* const before = Find(context().topic_settings, topic);
-  if (before == nullptr ? !settings.empty() : settings != *before)
-    controller_.ConfigureTopic(topic, std::move(settings));
+  if (after != before) controller_.ConfigureTopic(topic, std::move(after));
   return {};
 }
 
@@ -168,6 +171,7 @@ std::vector<Piece> ClusterCore::TakeChange(TimePoint now) {
       head.additions.logs_to_delete = controller_.LogsToDelete(broker);
     }
     if (session.reads_unfit) head.additions.unfit = storing.unfit;
+    head.additions.caps_min_isr = session.reads_cap;
     storing.replies.push_back({session.peer, broker, std::move(head)});
   }
   storing_ = std::move(storing);

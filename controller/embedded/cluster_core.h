@@ -29,7 +29,10 @@ struct ClusterConfig {
   TopicConfig topic_defaults = {};
   size_t piece_bytes_max = kPieceBytesMax;
   std::function<Uuid()> new_id = Uuid::Random;  // for this run, and for topics; never zero, and never the same
+  bool has_written_min_isr = false;             // a user has set that of `topic_defaults`
 };
+
+using SettingChanges = std::map<std::string, std::optional<std::string>>;  // nullopt: removes the setting
 
 struct AddressedReply {
   uint64_t peer = 0;
@@ -46,8 +49,8 @@ class ClusterCore {
                                                            const std::vector<absl::string_view>& pieces);
 
   absl::Status OnReport(uint64_t peer, absl::string_view bytes);  // in cluster_reports.cc
-  ApiError CreateTopic(const WantedTopic& topic, bool validate_only = false);
-  ApiError ConfigureTopic(const std::string& topic, TopicSettings settings);
+  PartitionPlan CreateTopic(const WantedTopic& topic, bool validate_only = false);
+  ApiError AlterTopic(const std::string& topic, const SettingChanges& changes);
   ApiError WidenTopic(const std::string& topic, int32_t partitions);
   ApiError DeleteTopic(const std::string& topic);
   ApiError Reassign(const TopicPartition& partition, const std::vector<BrokerId>& replicas,
@@ -75,7 +78,7 @@ class ClusterCore {
     int64_t sequence = 0;
     int64_t has_version = 0;  // as it has reported, or was sent since
     int64_t applied = 0;
-    bool reads_unfit = false;
+    bool reads_unfit = false, reads_cap = false, has_written_min_isr = false;  // see ReportAdditions
     bool fails_without_leader = false;  // its last report had a failed replica of a leaderless partition
   };
   struct DueReply {
@@ -103,7 +106,6 @@ class ClusterCore {
   ClusterCore(ClusterConfig config, StoredCluster stored, PieceLog pieces);
   void Notice(std::string line);
   ReplyHead HeadFor(const Uuid& incarnation, int64_t sequence, Verdict verdict, int64_t ticket) const;
-  void WarnOfSingleCopy(const std::string& topic);
   ApiError ExplainWaiting() const;  // REQUIRES: a broker is awaited
   void ExpireSessions(TimePoint now);
   Delta TakeDelta();

@@ -59,6 +59,8 @@ absl::Status ClusterCore::OnReport(uint64_t peer, absl::string_view bytes) {
   session.has_version = report.received;
   session.applied = report.applied;
   session.reads_unfit = report.additions.reads_unfit;
+  session.reads_cap = report.additions.has_written_min_isr.has_value();
+  session.has_written_min_isr = report.additions.has_written_min_isr.value_or(false);
   heard_.insert(report.broker);
   TakeFacts(report);
   return absl::OkStatus();

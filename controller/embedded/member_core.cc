@@ -38,6 +38,7 @@ std::string MemberCore::NextReport() {
   report.additions = NextAdditions();
   report.additions.health = health_;
   report.additions.reads_unfit = true;
+  report.additions.has_written_min_isr = config_.has_written_min_isr;
   return EncodeReport(report);
 }
 
@@ -65,6 +66,7 @@ absl::Status MemberCore::ApplyVerdict(const ReplyHead& head) {
       ticket_ = head.ticket;
       received_ = 0;
       has_news_ = true;
+      session_timeout_ = std::chrono::milliseconds(head.session_timeout_ms);
       config_.heartbeat_interval = std::min(
           config_.heartbeat_interval, std::chrono::milliseconds(std::max<int64_t>(head.session_timeout_ms / 4, 1)));
       break;
@@ -120,6 +122,7 @@ absl::Status MemberCore::ApplyStates(Reply reply) {
     if (own != nullptr) broker_epoch_ = own->epoch;
 
     NoteChanges(delta, /*is_first=*/received_ == 0);
+    caps_min_isr_ = head.additions.caps_min_isr;  // changes only with the session, which renews all work
     image_.Apply(std::move(delta));
     image_.version = received_ = version;
     seen_ = head.version;

@@ -28,6 +28,7 @@ struct MemberConfig {
   LogDirIds log_dirs = {};
   int64_t adoption = 0;
   bool has_unknown_logs = false;
+  bool has_written_min_isr = false;  // a user has set profile.min_isr
 };
 
 // What the replicas must do, in the order of the fields.
@@ -69,6 +70,7 @@ class MemberCore {
   std::string NextReport();
   bool has_news() const { return has_news_; }
   std::chrono::milliseconds heartbeat_interval() const { return config_.heartbeat_interval; }
+  std::chrono::milliseconds session_timeout() const { return session_timeout_; }
 
   // kAborted: the controller is outdated. kFailedPrecondition: it refuses this process. kInvalidArgument: the reply is
   // impossible, and has changed nothing.
@@ -129,6 +131,8 @@ class MemberCore {
   MemberConfig config_;
   std::set<Replica> unfit_;
   Image image_;
+  bool caps_min_isr_ = false;                         // as the controller of `image_` does: see ReplyAdditions
+  std::chrono::milliseconds session_timeout_{6'000};  // the default, until a controller has named its own
   StateVersion seen_;
   int64_t broker_epoch_ = -1, ticket_ = 0;
   int64_t seen_ticket_ = 0;  // of the reply that brought seen_

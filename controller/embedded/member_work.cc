@@ -87,7 +87,8 @@ void MemberCore::PlanPartition(const TopicPartition& partition, MemberWork& work
                           .leader = led.leader,
                           .leader_epoch = led.leader_epoch,
                           .partition_epoch = led.partition_epoch,
-                          .min_isr = MinIsrOn(Find(image_.brokers, self), topic)});
+                          .min_isr = MinIsrOn(Find(image_.brokers, self), topic),
+                          .earlier_replicas = caps_min_isr_ ? entry->reassignment.EarlierReplicas() : 0});
   const bool lacks_followers = led.leader == self && led.isr.size() < entry->replicas.size();
   if (lacks_followers || led.leader < BrokerId{0}) work.logs.push_back(partition);
 }

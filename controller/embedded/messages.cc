@@ -101,6 +101,7 @@ struct StateCodec<embedded::Reply> {
     if (!in.failed() && in.remaining() > 0)
       for (const auto& [broker, partitions] : StateCodec<embedded::PartitionsByBroker>::Decode(in))
         for (const TopicPartition& partition : partitions) reply.head.additions.unfit.insert({partition, broker});
+    if (!in.failed() && in.remaining() > 0) reply.head.additions.caps_min_isr = StateCodec<bool>::Decode(in);
     return reply;
   }
 };
@@ -124,6 +125,7 @@ bool UnpackAdditions(Report& report) {
   report.additions = StateCodec<ReportAdditions>::Decode(in);
   if (!in.failed() && in.remaining() > 0) report.additions.health = StateCodec<ReplicaHealth>::Decode(in);
   if (!in.failed() && in.remaining() > 0) report.additions.reads_unfit = StateCodec<bool>::Decode(in);
+  if (!in.failed() && in.remaining() > 0) report.additions.has_written_min_isr = StateCodec<bool>::Decode(in);
   const bool is_decoded = !in.failed();
   report.deleted.erase(packed);
   return is_decoded;
@@ -184,6 +186,8 @@ std::string EncodeReport(const Report& report) {
   if (report.additions.health != ReplicaHealth() || report.additions.reads_unfit)
     AppendState(additions, report.additions.health);
   if (report.additions.reads_unfit) AppendState(additions, true);
+  if (report.additions.reads_unfit && report.additions.has_written_min_isr)
+    AppendState(additions, *report.additions.has_written_min_isr);
   Report packed = report;
   packed.deleted[{std::move(additions), kIndexOfAdditions}] = {};
   return MakeFrame(FrameKind::kReport, EncodeState(packed));
@@ -198,7 +202,8 @@ std::string EncodeReply(const ReplyHead& head, absl::string_view encoded_delta) 
   std::string body = absl::StrCat(encoded_delta, EncodeState(head.additions));
   PartitionsByBroker unfit;
   for (const Replica& replica : head.additions.unfit) unfit[replica.broker].push_back(replica.partition);
-  if (!unfit.empty()) AppendState(body, unfit);
+  if (!unfit.empty() || head.additions.caps_min_isr) AppendState(body, unfit);
+  if (head.additions.caps_min_isr) AppendState(body, true);
   return MakeFrame(FrameKind::kReply, EncodeState(head), body, FrameFormat::kWithAdditions);
 }
 

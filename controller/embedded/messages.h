@@ -56,6 +56,9 @@ struct ReportAdditions {
   std::vector<LogName> strays = {};        // that it has set aside, and has no replica of
   ReplicaHealth health = {};  // follows the other fields unless it is empty; a member without it counts as fit
   bool reads_unfit = false;   // follows `health` if true: the member accepts ReplyAdditions::unfit
+  // Whether a user has set the min_isr of its profile. Follows `reads_unfit`. A member that sends it accepts
+  // ReplyAdditions::caps_min_isr.
+  std::optional<bool> has_written_min_isr = {};
 };
 
 struct Report {
@@ -105,6 +108,9 @@ struct ReplyAdditions {
   AdoptionOrder adoption = {};               // with kAdopted
   std::vector<LogName> logs_to_delete = {};  // with kStates; their topics were deleted while the member was dead
   std::set<Replica> unfit = {};              // with kStates; follows the other fields unless it is empty
+  // With kStates; follows `unfit` if true. During a reassignment this controller caps min.insync.replicas at the number
+  // of replicas in Reassignment::origin, so a leader may do that too. Earlier releases cap it at all replicas.
+  bool caps_min_isr = false;
   bool operator==(const ReplyAdditions&) const = default;
 };
 

@@ -45,7 +45,9 @@ absl::StatusOr<std::unique_ptr<ClusterBroker>> ClusterBroker::Open(asio::io_cont
     controller.session_timeout = member->config_.session_timeout;
     controller.client = member->config_.client;
     controller.clock = &catalog.clock();
-    controller.topic_defaults = member->defaults_;
+    controller.topic_defaults = {.config = member->defaults_,
+                                 .replication_factor = member->config_.replication_factor,
+                                 .written_min_isr = member->config_.has_written_min_isr ? member->config_.min_isr : 1};
     controller.delete_topic_enable = catalog.delete_topic_enable();
     controller.num_partitions = catalog.num_partitions();
     controller.reserve_bytes_min = member->config_.reserve_bytes_min;

@@ -39,6 +39,9 @@ struct ClusterBrokerConfig {
   std::chrono::milliseconds patience_min = ReplicaManagerConfig().patience_min;
   uint64_t reserve_bytes_min = ControllerState::kReserveBytesMin;  // of disk space, for the controller's state
   std::chrono::milliseconds scrub_period = ReplicaManagerConfig().scrub_period;
+  // As the controller: see NewTopicDefaults.
+  int16_t replication_factor = kDefaultReplicationFactor;
+  bool has_written_min_isr = false;
 };
 
 class ClusterBroker final : public ClusterMembership {

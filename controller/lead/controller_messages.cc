@@ -14,7 +14,8 @@ MetadataDelta ToDelta(const LeaderAndIsrRequest& request) {
                                .isr = state.isr,
                                .leader = state.leader,
                                .leader_epoch = state.leader_epoch,
-                               .partition_epoch = state.partition_epoch});
+                               .partition_epoch = state.partition_epoch,
+                               .earlier_replicas = state.earlier_replicas});
   return delta;
 }
 

@@ -39,14 +39,13 @@
 namespace slipstream {
 
 struct ControllerServiceConfig {
-  std::filesystem::path log_dir;                           // has the file with the cluster's state
-  std::chrono::milliseconds session_timeout{3'000};        // broker.session.timeout.ms
-  TopicConfig topic_defaults;                              // of topics without settings
-  bool delete_topic_enable = true;                         // false: clients may not delete topics
-  int32_t num_partitions = 1;                              // of a new topic, if the client does not say how many
-  int16_t replication_factor = kDefaultReplicationFactor;  // of new topics, at most as many as there are brokers
-  ClientConfig client;                                     // to the brokers
-  Clock* clock = &SystemClock();                           // outlives the service
+  std::filesystem::path log_dir;                     // has the file with the cluster's state
+  std::chrono::milliseconds session_timeout{3'000};  // broker.session.timeout.ms
+  NewTopicDefaults topic_defaults;
+  bool delete_topic_enable = true;  // false: clients may not delete topics
+  int32_t num_partitions = 1;       // of a new topic, if the client does not say how many
+  ClientConfig client;              // to the brokers
+  Clock* clock = &SystemClock();    // outlives the service
   // Stores the state while this thread serves others; outlives the service. nullptr: storing blocks the thread.
   IoQueue* queue = nullptr;
   uint64_t reserve_bytes_min = ControllerState::kReserveBytesMin;  // of disk space, for the state

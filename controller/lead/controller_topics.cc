@@ -80,7 +80,7 @@ PartitionPlan ControllerService::Plan(const CreatableTopic& topic) const {
       return {{KafkaError::kInvalidReplicaAssignment, "partitions must be numbered from 0"}};
     wanted.replicas.push_back(assignment.broker_ids);
   }
-  return PlanTopic(wanted, config_.topic_defaults, config_.replication_factor, context());
+  return PlanTopic(wanted, config_.topic_defaults, context());
 }
 
 PartitionPlan ControllerService::Plan(const CreatePartitionsTopic& topic) const {
@@ -132,7 +132,7 @@ ApiError ControllerService::Configure(const Resource& resource, bool validate_on
   if (ApiError missing = CheckTopicExists(topic, context()); !missing.ok()) return missing;
   const auto known = context().topic_settings.find(topic);
   const TopicSettings before = known == context().topic_settings.end() ? TopicSettings() : known->second;
-  absl::StatusOr<TopicSettings> after = SettingsAfter(resource, before, config_.topic_defaults);
+  absl::StatusOr<TopicSettings> after = SettingsAfter(resource, before, config_.topic_defaults.config);
   if (!after.ok()) return {ErrorOfSettings(after.status()), std::string(after.status().message())};
 
   if (validate_only || *after == before) return {};
@@ -206,7 +206,7 @@ void ControllerService::Handle(const CreateTopicsRequest& request, CreateTopicsR
     if (!error.ok()) continue;
     answer.num_partitions = static_cast<int32_t>(assignments.size());
     answer.replication_factor = static_cast<int16_t>(assignments.front().size());
-    answer.configs = ConfigsOfNewTopic(SettingsOf(topic), config_.topic_defaults);
+    answer.configs = ConfigsOfNewTopic(SettingsOf(topic), config_.topic_defaults.config);
     if (!creates) continue;
     answer.topic_id = Uuid::Random();
     to_send.push_back(controller_.CreateTopic(topic.name, answer.topic_id, assignments, SettingsOf(topic)));

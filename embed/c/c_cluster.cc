@@ -185,12 +185,15 @@ slipstream_code slipstream_cluster_create_topic(slipstream_cluster* cluster, con
   return Call(error, [&] { Check(ClusterOf(cluster).CreateTopic(ReadNewTopic(ReadStruct(topic, "topic")))); });
 }
 
-slipstream_code slipstream_cluster_configure_topic(slipstream_cluster* cluster, const char* topic,
-                                                   const slipstream_setting* settings, size_t setting_count,
-                                                   slipstream_error* error) {
+slipstream_code slipstream_cluster_alter_topic(slipstream_cluster* cluster, const char* topic,
+                                               const slipstream_setting* settings, size_t setting_count,
+                                               slipstream_error* error) {
   return Call(error, [&] {
-    Check(
-        ClusterOf(cluster).ConfigureTopic(ReadText(topic, "topic"), ReadSettings(settings, setting_count, "settings")));
+    Cluster::SettingChanges changes;
+    for (const slipstream_setting& setting : ReadArray(settings, setting_count, "settings"))
+      changes[ReadText(setting.name, "a setting's name")] =
+          setting.value == nullptr ? std::nullopt : std::optional<std::string>(setting.value);
+    Check(ClusterOf(cluster).AlterTopic(ReadText(topic, "topic"), changes));
   });
 }
 

@@ -181,7 +181,7 @@ slipstream_code slipstream_follower_close(slipstream_follower* follower, slipstr
 
 void slipstream_follower_free(slipstream_follower* follower) {
   if (follower == nullptr || follower->process != ::getpid()) return;
-  slipstream_follower_close(follower, nullptr);  // ends a call with a tag that waits
+  (void)slipstream_follower_close(follower, nullptr);  // ends a call with a tag that waits
   delete follower;
 }
 
@@ -218,7 +218,7 @@ slipstream_code slipstream_follower_read(slipstream_follower* follower, const sl
     const Replicas::Partition name = ReadPartition(partition);
     Follower::Records records;
     Check(open.Read({name.topic, name.index}, offset, bytes_max, records));
-    *batches = ShowBatches(std::move(records.batches), records.next_offset);
+    *batches = ShowBatches(std::move(records));
   });
 }
 

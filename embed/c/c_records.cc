@@ -24,6 +24,14 @@ struct ReaderAllocation final : Allocated<slipstream_reader> {
   std::vector<slipstream_header> headers;
 };
 
+slipstream_reader* MakeReader(const void* batches, size_t length, int64_t from, const slipstream_aborted_range* aborted,
+                              size_t aborted_count) {
+  return std::make_unique<ReaderAllocation>(c::ReadBytes(batches, length, "batches"), from,
+                                            ReadArray(aborted, aborted_count, "aborted"))
+      .release()
+      ->shown();
+}
+
 std::optional<std::string> ReadBytes(const slipstream_bytes& bytes, const char* name) {
   if (bytes.data == nullptr && bytes.length == 0) return std::nullopt;
   return std::string(&Need(static_cast<const char*>(bytes.data), name), bytes.length);
@@ -68,7 +76,7 @@ slipstream_code slipstream_batch_make(const slipstream_record* records, size_t c
     NeedResult(batch, "batch");
     std::vector<std::byte> bytes = Replicas::MakeBatch(ReadRecords(records, count));
     if (bytes.empty()) RefuseArgument("records: they do not fit into one batch");
-    *batch = ShowBatches(std::move(bytes), static_cast<int64_t>(count));
+    *batch = ShowBatches({std::move(bytes), static_cast<int64_t>(count)});
   });
 }
 
@@ -79,13 +87,31 @@ slipstream_code slipstream_batch_make_for(const slipstream_batch_producer* produ
     const Replicas::BatchProducer writer = ReadBatchProducer(ReadStruct(producer, "producer"));
     std::vector<std::byte> bytes;
     Check(Replicas::MakeProducerBatch(writer, ReadRecords(records, count), bytes));
-    *batch = ShowBatches(std::move(bytes), static_cast<int64_t>(count));
+    *batch = ShowBatches({std::move(bytes), static_cast<int64_t>(count)});
   });
 }
 
-slipstream_code slipstream_reader_new(const void* batches, size_t length, int64_t from, slipstream_reader** reader,
-                                      slipstream_error* error) {
-  return slipstream_reader_new_committed(batches, length, from, nullptr, 0, reader, error);
+slipstream_code slipstream_reader_of_event(const slipstream_event* event, slipstream_reader** reader,
+                                           slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(reader, "reader");
+    if (const slipstream_delivery* const delivery = Need(event, "event").delivery) {
+      *reader = MakeReader(delivery->batches, delivery->length, 0, nullptr, 0);
+      return;
+    }
+    const slipstream_fetched* const fetched = event->fetched;
+    if (fetched == nullptr || fetched->descriptor >= 0) RefuseArgument("event: it has no batches in memory");
+    *reader = MakeReader(fetched->batches, fetched->length, fetched->offset, fetched->aborted, fetched->aborted_count);
+  });
+}
+
+slipstream_code slipstream_reader_of_batches(const slipstream_batches* batches, slipstream_reader** reader,
+                                             slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(reader, "reader");
+    const slipstream_batches& read = Need(batches, "batches");
+    *reader = MakeReader(read.bytes, read.length, read.offset, read.aborted, read.aborted_count);
+  });
 }
 
 slipstream_code slipstream_reader_new_committed(const void* batches, size_t length, int64_t from,
@@ -93,12 +119,7 @@ slipstream_code slipstream_reader_new_committed(const void* batches, size_t leng
                                                 slipstream_reader** reader, slipstream_error* error) {
   return Call(error, [&] {
     NeedResult(reader, "reader");
-    const auto* const bytes = static_cast<const std::byte*>(batches);
-    if (length > 0) Need(bytes, "batches");
-    if (aborted_count > 0) Need(aborted, "aborted");
-    *reader = std::make_unique<ReaderAllocation>(std::span(bytes, length), from, std::span(aborted, aborted_count))
-                  .release()
-                  ->shown();
+    *reader = MakeReader(batches, length, from, aborted, aborted_count);
   });
 }
 

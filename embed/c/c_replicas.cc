@@ -117,7 +117,9 @@ slipstream_counters ShowCounters(const Replicas::Counters& all) {
           .failed_replicas = all.failed_replicas,
           .follower_lag_max = all.follower_lag_max,
           .waiting_appends = all.waiting_appends,
-          .waiting_reads = all.waiting_reads};
+          .waiting_reads = all.waiting_reads,
+          .controller_outages = all.controller_outages,
+          .without_controller = all.without_controller};
 }
 
 // Replicas that have failed, or were closed meanwhile, return empty lists. A call that changes nothing tells why.
@@ -183,6 +185,7 @@ slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstr
   return Call(error, [&] {
     if (NeedOwn(replicas, "replicas").is_closed.exchange(true)) RefuseClosed();
     { const std::lock_guard wait(replicas->beginning); }
+    replicas->tables.CloseAll();
     const Replicas::Status closed = replicas->member ? replicas->member->Close() : replicas->standalone->Close();
     replicas->calls.Finish();
     replicas->events.Close();
@@ -193,6 +196,7 @@ slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstr
 void slipstream_replicas_free(slipstream_replicas* replicas) {
   if (replicas == nullptr || replicas->process != ::getpid()) return;
   replicas->is_closed = true;  // calls with a tag that have not begun end at once
+  replicas->tables.CloseAll();
   delete replicas;
 }
 

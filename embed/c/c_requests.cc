@@ -54,7 +54,8 @@ struct FetchEvent : Event {
                .aborted_count = static_cast<uint32_t>(fetched.aborted.size()),
                .diverging_epoch = fetched.diverging.leader_epoch,
                .diverging_end_offset = fetched.diverging.end_offset,
-               .knows_end = fetched.knows_end ? 1 : 0};
+               .knows_end = fetched.knows_end ? 1 : 0,
+               .offset = fetched.offset};
   }
 
   slipstream_fetched details{};
@@ -122,7 +123,7 @@ Replicas::AppendRequest ToAppendRequest(const slipstream_append_request& given, 
   CheckFlags(given.flags, SLIPSTREAM_CHECK_LEADER_EPOCH | SLIPSTREAM_ACKS_LEADER | SLIPSTREAM_FLUSH | SLIPSTREAM_BORROW,
              "request");
   const auto [data, length, transactional_id] = batch;
-  auto* const bytes = static_cast<std::byte*>(const_cast<void*>(data));
+  const auto* const bytes = static_cast<const std::byte*>(data);
   if (length > 0) Need(bytes, "batch");
   if (!std::in_range<int32_t>(length))
     RefuseArgument(absl::StrCat("length is ", length, ", but a batch must be smaller than 2 GiB"));
@@ -147,14 +148,14 @@ Replicas::AppendRequest ToAppendRequest(const slipstream_append_request& given, 
 
 Replicas::ReadRequest ToReadRequest(const slipstream_read_request& given) {
   CheckFlags(given.flags,
-             SLIPSTREAM_CHECK_LEADER_EPOCH | SLIPSTREAM_CHECK_LAST_EPOCH | SLIPSTREAM_READ_COMMITTED |
+             SLIPSTREAM_CHECK_LEADER_EPOCH | SLIPSTREAM_CHECK_LAST_EPOCH | SLIPSTREAM_READ_UNCOMMITTED |
                  SLIPSTREAM_LEADER_ONLY | SLIPSTREAM_AS_REGION,
              "request");
   Replicas::ReadRequest read{
       .partition = ReadPartition(&given.partition),
       .offset = given.offset,
       .wait = ReadDuration(given.wait_ms, "wait_ms"),
-      .read_committed = HasFlag(given, SLIPSTREAM_READ_COMMITTED),
+      .read_committed = !HasFlag(given, SLIPSTREAM_READ_UNCOMMITTED),
       .leader_epoch = LeaderEpochOf(given),
       .last_fetched_epoch = HasFlag(given, SLIPSTREAM_CHECK_LAST_EPOCH) ? given.last_fetched_epoch : -1,
       .leader_only = HasFlag(given, SLIPSTREAM_LEADER_ONLY),
@@ -277,12 +278,13 @@ slipstream_code slipstream_replicas_list_offset(slipstream_replicas* replicas, c
   return Call(error, [&] {
     const Replicas& open = ReplicasOf(replicas);
     const slipstream_offset_request given = ReadStruct(request, "request");
-    CheckFlags(given.flags, SLIPSTREAM_CHECK_LEADER_EPOCH | SLIPSTREAM_READ_COMMITTED, "request");
+    CheckFlags(given.flags, SLIPSTREAM_CHECK_LEADER_EPOCH | SLIPSTREAM_READ_UNCOMMITTED, "request");
     WriteStruct({.leader_epoch = -1, .offset = -1, .timestamp = -1}, listed, "listed");
     Replicas::ListedOffset found;
-    Check(open.ListOffset({ReadPartition(&given.partition), given.timestamp, HasFlag(given, SLIPSTREAM_READ_COMMITTED),
-                           LeaderEpochOf(given), std::to_array(given.topic_id)},
-                          found));
+    Check(
+        open.ListOffset({ReadPartition(&given.partition), given.timestamp, !HasFlag(given, SLIPSTREAM_READ_UNCOMMITTED),
+                         LeaderEpochOf(given), std::to_array(given.topic_id)},
+                        found));
     WriteStruct({.leader_epoch = found.leader_epoch, .offset = found.offset, .timestamp = found.timestamp}, listed,
                 "listed");
   });

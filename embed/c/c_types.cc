@@ -43,7 +43,8 @@ Replicas::State ReadState(const slipstream_state& state) {
           .partition_epoch = state.partition_epoch,
           .min_isr = state.min_isr == 0 ? 1 : state.min_isr,
           .eligible = ReadIds(state.eligible, "eligible"),
-          .last_eligible = ReadIds(state.last_eligible, "last_eligible")};
+          .last_eligible = ReadIds(state.last_eligible, "last_eligible"),
+          .earlier_replicas = state.earlier_replicas};
 }
 
 slipstream_partition ShowPartition(const std::string& topic, int32_t index) {
@@ -71,20 +72,28 @@ slipstream_state ShowState(const Replicas::State& state) {
                          .isr = ShowIds(state.isr),
                          .min_isr = state.min_isr,
                          .eligible = ShowIds(state.eligible),
-                         .last_eligible = ShowIds(state.last_eligible)};
+                         .last_eligible = ShowIds(state.last_eligible),
+                         .earlier_replicas = state.earlier_replicas};
   std::ranges::copy(state.topic_id, shown.topic_id);
   return shown;
 }
 
-slipstream_batches* ShowBatches(std::vector<std::byte> batches, int64_t next_offset) {
+slipstream_batches* ShowBatches(Follower::Records records) {
   struct Batches final : Allocated<slipstream_batches> {
     std::vector<std::byte> bytes;
+    std::vector<slipstream_aborted_range> aborted;
   };
   auto owner = std::make_unique<Batches>();
-  owner->bytes = std::move(batches);
-  owner->shown()->bytes = reinterpret_cast<const uint8_t*>(owner->bytes.data());
-  owner->shown()->length = owner->bytes.size();
-  owner->shown()->next_offset = next_offset;
+  owner->bytes = std::move(records.batches);
+  for (const Follower::AbortedRange& range : records.aborted)
+    owner->aborted.push_back({range.producer_id, range.first_offset});
+  *owner->shown() = {.size = sizeof(slipstream_batches),
+                     .aborted_count = static_cast<uint32_t>(owner->aborted.size()),
+                     .bytes = reinterpret_cast<const uint8_t*>(owner->bytes.data()),
+                     .length = owner->bytes.size(),
+                     .next_offset = records.next_offset,
+                     .offset = records.offset,
+                     .aborted = owner->aborted.data()};
   return owner.release()->shown();
 }
 

@@ -30,7 +30,7 @@ Replicas::State ReadState(const slipstream_state& state);
 slipstream_partition ShowPartition(const std::string& topic, int32_t index);
 slipstream_ids ShowIds(const std::vector<int32_t>& ids);  // throws if they are too many
 slipstream_state ShowState(const Replicas::State& state);
-slipstream_batches* ShowBatches(std::vector<std::byte> batches, int64_t next_offset);  // for slipstream_free
-slipstream_text_list* ShowTexts(std::vector<std::string> texts);                       // likewise
+slipstream_batches* ShowBatches(Follower::Records records);       // for slipstream_free
+slipstream_text_list* ShowTexts(std::vector<std::string> texts);  // likewise
 
 }  // namespace slipstream::c

@@ -19,8 +19,12 @@ struct BrokerItem {
 // The result points to `state`.
 slipstream_partition_info ShowPartitionInfo(const View::Partition& partition, slipstream_state& state) {
   state = ShowState(partition.state);
-  return {sizeof(slipstream_partition_info), ShowIds(partition.offline), ShowIds(partition.adding),
-          ShowIds(partition.removing), &state};
+  return {sizeof(slipstream_partition_info),
+          ShowIds(partition.offline),
+          ShowIds(partition.adding),
+          ShowIds(partition.removing),
+          &state,
+          ShowIds(partition.unfit)};
 }
 
 // The result points into `settings`.

@@ -90,6 +90,8 @@ inline constexpr size_t kFirstSize<slipstream_read_request> = offsetof(slipstrea
 template <>
 inline constexpr size_t kFirstSize<slipstream_offset_request> = offsetof(slipstream_offset_request, topic_id);
 template <>
+inline constexpr size_t kFirstSize<slipstream_state> = offsetof(slipstream_state, earlier_replicas);
+template <>
 inline constexpr size_t kFirstSize<slipstream_isr_change> = offsetof(slipstream_isr_change, topic_id);
 template <>
 inline constexpr size_t kFirstSize<slipstream_replicas_options> = offsetof(slipstream_replicas_options, reserved);

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "embed/c/event_queue.h"
+#include "embed/c/table_handles.h"
 #include "embed/c/tagged_calls.h"
 #include "embed/c/view_handle.h"
 #include "slipstream/member.h"
@@ -26,6 +27,7 @@ struct slipstream_replicas {
   std::unique_ptr<slipstream::controller::Member> member;
   slipstream::Replicas* replicas = nullptr;  // `standalone`, or those of `member`
   slipstream_view view;                      // of `member`
+  slipstream::c::TableHandles tables;
   std::string address;
   int32_t broker_id = 0;
   std::atomic<bool> is_closed = false;

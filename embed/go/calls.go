@@ -81,9 +81,14 @@ func (c *calls) requestAll(tag C.uint64_t, count int, start func(*C.slipstream_e
 	if count == 0 {
 		return c.call(start)
 	}
+	return c.awaitEvents(tag, count, func() error { return c.call(start) }, take)
+}
+
+// awaitEvents does the same for a start that may use another handle.
+func (c *calls) awaitEvents(tag C.uint64_t, count int, start func() error, take func(int, *C.slipstream_event)) error {
 	w := c.addWaiter(tag, count)
 	defer spareWaiters.Put(w)
-	if err := c.call(start); err != nil {
+	if err := start(); err != nil {
 		c.removeWaiter(tag)
 		return err
 	}
@@ -115,7 +120,7 @@ func (c *calls) removeWaiter(tag C.uint64_t) {
 	delete(c.waiters, tag)
 }
 
-// passToWaiter gives the event to requestAll, which frees it.
+// passToWaiter gives the event to awaitEvents, which frees it.
 func (c *calls) passToWaiter(event *C.slipstream_event) {
 	c.waitersLock.Lock()
 	w := c.waiters[event.tag]

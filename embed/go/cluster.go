@@ -1,11 +1,12 @@
 package slipstream
 
-// #include <slipstream/slipstream.h>
+// #include "bytes.h"
 import "C"
 
 import (
 	"cmp"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 	"unsafe"
@@ -77,7 +78,7 @@ func (c *Cluster) Close() {
 // OnReport takes a member's report. peer is any number by which you find the way back, such as a connection's.
 func (c *Cluster) OnReport(peer uint64, report []byte) error {
 	return c.call(func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_cluster_on_report(c.handle, C.uint64_t(peer), unsafe.Pointer(unsafe.SliceData(report)), C.size_t(len(report)), e)
+		return C.report_bytes(c.handle, C.uint64_t(peer), charsOf(report), C.size_t(len(report)), e)
 	})
 }
 
@@ -174,16 +175,20 @@ func (c *Cluster) CreateTopic(topic NewTopic) error {
 	})
 }
 
-// ConfigureTopic replaces all settings of a topic.
-func (c *Cluster) ConfigureTopic(topic string, settings Settings) error {
+// AlterTopic gives a topic the settings in set, and takes those in reset back to their defaults. It keeps all others.
+func (c *Cluster) AlterTopic(topic string, set Settings, reset ...string) error {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
-	given, err := settings.toC(&pinner)
-	if err != nil {
+	first, err := set.toC(&pinner)
+	if err := cmp.Or(err, checkTexts(reset...)); err != nil {
 		return err
 	}
+	changes := slices.Clone(unsafe.Slice(first, len(set)))
+	for _, name := range reset {
+		changes = append(changes, C.slipstream_setting{name: pinnedString(name, &pinner)})
+	}
 	return c.callFor(Partition{Topic: topic}, func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_cluster_configure_topic(c.handle, cString(topic), given, C.size_t(len(settings)), e)
+		return C.slipstream_cluster_alter_topic(c.handle, cString(topic), unsafe.SliceData(changes), C.size_t(len(changes)), e)
 	})
 }
 
@@ -245,7 +250,7 @@ type Adopted struct {
 
 // Adopt rebuilds a lost or outdated store from the brokers' logs, and deletes none. It fails with Unavailable until all of them
 // have stopped leading and have reported: call it again, at least once in each SessionTimeout. Other brokers set their logs aside
-// when they return. Until ConfigureTopic, a topic deletes and compacts nothing.
+// when they return. Each topic gets settings that keep all records, until AlterTopic names them.
 func (c *Cluster) Adopt(adoption Adoption) ([]Adopted, error) {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()

@@ -3,7 +3,11 @@ package slipstream
 // #include <slipstream/slipstream.h>
 import "C"
 
-import "unsafe"
+import (
+	"fmt"
+	"os"
+	"unsafe"
+)
 
 // Severity says whether somebody has to act on a Notice.
 type Severity int32
@@ -57,6 +61,14 @@ func noticeFromC(event *C.slipstream_event, c *C.slipstream_notice) Notice {
 	return notice
 }
 
+func passNotice(notice Notice, onNotice func(Notice)) {
+	if onNotice != nil {
+		onNotice(notice)
+	} else if notice.Severity != SeverityInfo {
+		fmt.Fprintln(os.Stderr, "slipstream:", notice.Message)
+	}
+}
+
 func partitionsOf(event *C.slipstream_event) (partitions []Partition) {
 	for _, partition := range unsafe.Slice(event.partitions, event.partition_count) {
 		partitions = append(partitions, partitionFromC(&partition))
@@ -79,7 +91,7 @@ const (
 type Delivery struct {
 	Step          Step
 	Partition     Partition
-	Batches       []byte // a copy, for ReadRecords; empty: only the position is new
+	Batches       []byte // a copy, for Records; empty: only the position is new
 	NextOffset    int64
 	HighWatermark int64  // -1: unknown
 	Position      string // replaces the partition's last one; store it with the batches
@@ -96,9 +108,7 @@ func deliveryFromC(c *C.slipstream_delivery) Delivery {
 func (options Options) dispatch(event *C.slipstream_event) {
 	switch event.kind {
 	case C.SLIPSTREAM_EVENT_NOTICE:
-		if options.OnNotice != nil {
-			options.OnNotice(noticeFromC(event, event.notice))
-		}
+		passNotice(noticeFromC(event, event.notice), options.OnNotice)
 	case C.SLIPSTREAM_EVENT_ISR_CHANGE:
 		options.OnISRChange(isrChangeFromC(event.isr_change))
 	case C.SLIPSTREAM_EVENT_READABLE:
@@ -111,9 +121,7 @@ func (options Options) dispatch(event *C.slipstream_event) {
 func (options FollowerOptions) dispatch(event *C.slipstream_event) {
 	switch event.kind {
 	case C.SLIPSTREAM_EVENT_NOTICE:
-		if options.OnNotice != nil {
-			options.OnNotice(noticeFromC(event, event.notice))
-		}
+		passNotice(noticeFromC(event, event.notice), options.OnNotice)
 	case C.SLIPSTREAM_EVENT_DELIVERY:
 		options.OnDelivery(deliveryFromC(event.delivery))
 	}

@@ -21,7 +21,7 @@ type FollowerOptions struct {
 	Properties       string // the text of a properties file for `slipstream follow`
 	AcceptKeys       string // like Topics: their partitions lose KeysInDoubt
 
-	OnNotice   func(Notice) // may be nil
+	OnNotice   func(Notice) // nil: warnings and errors go to stderr
 	OnDelivery func(Delivery)
 
 	// With OnDelivery.
@@ -106,18 +106,22 @@ func (f *Follower) WaitUntilCaughtUp(timeoutMillis int32) error {
 	}, func(*C.slipstream_event) {})
 }
 
-// Read reads the log dirs from the batch that holds offset on: at most bytesMax, but at least one batch if there is one.
-func (f *Follower) Read(partition Partition, offset int64, bytesMax int) (batches []byte, nextOffset int64, err error) {
+// Read reads the log dirs from the batch that holds offset up to the last stable offset: at most bytesMax, but at least one batch if
+// there is one. The result has Batches, Aborted and NextOffset.
+func (f *Follower) Read(partition Partition, offset int64, bytesMax int) (Fetched, error) {
 	name := partition.toC()
 	var c *C.slipstream_batches
-	err = f.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {
+	fetched := nothingFetched(ReadRequest{Offset: offset})
+	err := f.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_follower_read(f.handle, &name, C.int64_t(offset), C.size_t(min(max(1, bytesMax), math.MaxInt32)), &c, e)
 	})
 	if err != nil {
-		return nil, offset, err
+		return fetched, err
 	}
 	defer C.slipstream_free(unsafe.Pointer(c))
-	return C.GoBytes(unsafe.Pointer(c.bytes), C.int(c.length)), int64(c.next_offset), nil
+	fetched.Batches, fetched.NextOffset = C.GoBytes(unsafe.Pointer(c.bytes), C.int(c.length)), int64(c.next_offset)
+	fetched.Aborted = abortedFromC(c.aborted, c.aborted_count)
+	return fetched, nil
 }
 
 // CopyState says what a Follower does with a partition now.

@@ -1,6 +1,6 @@
 package slipstream
 
-// #include <slipstream/slipstream.h>
+// #include "bytes.h"
 import "C"
 
 import (
@@ -94,7 +94,7 @@ func (m *Member) ReportNow() error {
 // Apply takes a reply of the controller, and returns at once. After an error try another controller.
 func (m *Member) Apply(reply []byte) error {
 	return m.replicas.call(func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_member_apply(m.replicas.handle, unsafe.Pointer(unsafe.SliceData(reply)), C.size_t(len(reply)), e)
+		return C.apply_bytes(m.replicas.handle, charsOf(reply), C.size_t(len(reply)), e)
 	})
 }
 

@@ -63,6 +63,10 @@ type Counters struct {
 	UnderReplicated, UnderMinISR, FailedReplicas uint64
 	FollowerLagMax                               uint64 // in offsets
 	WaitingAppends, WaitingReads                 uint64
+
+	// Of a Member. An outage begins when no controller has replied for its SessionTimeout.
+	ControllerOutages uint64 // since OpenMember
+	WithoutController uint64 // 1 during an outage
 }
 
 // Counters returns the current metrics.
@@ -78,6 +82,7 @@ func (r *Replicas) Counters() (Counters, error) {
 		UnderReplicated: uint64(c.under_replicated), UnderMinISR: uint64(c.under_min_isr), FailedReplicas: uint64(c.failed_replicas),
 		FollowerLagMax: uint64(c.follower_lag_max),
 		WaitingAppends: uint64(c.waiting_appends), WaitingReads: uint64(c.waiting_reads),
+		ControllerOutages: uint64(c.controller_outages), WithoutController: uint64(c.without_controller),
 	}, err
 }
 

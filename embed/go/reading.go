@@ -11,38 +11,38 @@ import (
 	"unsafe"
 )
 
-// NoEpoch is the leader epoch of a request that is not checked. 0 is a real epoch: the first of each partition.
+// NoEpoch is the leader epoch that is not checked, for the calls that take a number. 0 is a real epoch: the first of each partition.
 const NoEpoch = -1
 
-// ReadRequest is one partition of a Fetch request. Begin with NewReadRequest: a LeaderEpoch of 0 fails after the first election.
+// ReadRequest is one partition of a Fetch request. It reads committed records, on the leader or on a follower.
 type ReadRequest struct {
-	Partition     Partition
-	Offset        int64
-	BytesMax      int // the first batch may exceed it, so 0 reads one batch
-	ReadCommitted bool
-	LeaderEpoch   int32   // that the client takes for current, or NoEpoch
-	TopicID       TopicID // all 0: it is not checked
+	Partition       Partition
+	Offset          int64
+	BytesMax        int     // 0: 1 MiB; the first batch may exceed it
+	ReadUncommitted bool    // also aborted records, and those of open transactions
+	LeaderEpoch     *int32  // that the client takes for current; nil: it is not checked
+	TopicID         TopicID // all 0: it is not checked
 
 	BytesMin         int    // 0: 1
 	WaitMillis       int32  // for BytesMin
 	LastFetchedEpoch *int32 // of the reader's last batch, see Fetched.Diverging; nil: it is not checked
-	AllowFollower    bool   // otherwise a follower fails with NotLeader
+	LeaderOnly       bool   // a follower fails with NotLeader
 	AsRegion         bool   // return Fetched.Region, not a copy
 }
 
-// NewReadRequest returns a request for up to 1 MiB that the leader has now, in any leader epoch.
+// NewReadRequest returns a request for up to 1 MiB of what the replica has now.
 func NewReadRequest(partition Partition, offset int64) ReadRequest {
-	return ReadRequest{Partition: partition, Offset: offset, BytesMax: 1 << 20, LeaderEpoch: NoEpoch}
+	return ReadRequest{Partition: partition, Offset: offset}
 }
 
 func (request ReadRequest) toC(tag C.uint64_t) C.slipstream_read_request {
-	bytes := func(count int) C.uint32_t { return C.uint32_t(min(max(1, count), math.MaxInt32)) }
+	bytes := func(count int) C.uint32_t { return C.uint32_t(min(max(0, count), math.MaxInt32)) }
 	return C.slipstream_read_request{
 		size: C.sizeof_slipstream_read_request, tag: tag, partition: request.Partition.toC(), topic_id: request.TopicID.toC(),
-		flags: C.SLIPSTREAM_CHECK_LEADER_EPOCH | C.SLIPSTREAM_CHECK_LAST_EPOCH | flagIf(request.ReadCommitted, C.SLIPSTREAM_READ_COMMITTED) |
-			flagIf(!request.AllowFollower, C.SLIPSTREAM_LEADER_ONLY) | flagIf(request.AsRegion, C.SLIPSTREAM_AS_REGION),
+		flags: C.SLIPSTREAM_CHECK_LEADER_EPOCH | C.SLIPSTREAM_CHECK_LAST_EPOCH | flagIf(request.ReadUncommitted, C.SLIPSTREAM_READ_UNCOMMITTED) |
+			flagIf(request.LeaderOnly, C.SLIPSTREAM_LEADER_ONLY) | flagIf(request.AsRegion, C.SLIPSTREAM_AS_REGION),
 		offset: C.int64_t(request.Offset), bytes_min: bytes(request.BytesMin), bytes_max: bytes(request.BytesMax), wait_ms: C.int32_t(request.WaitMillis),
-		leader_epoch: C.int32_t(request.LeaderEpoch), last_fetched_epoch: epochToC(request.LastFetchedEpoch),
+		leader_epoch: epochToC(request.LeaderEpoch), last_fetched_epoch: epochToC(request.LastFetchedEpoch),
 	}
 }
 
@@ -70,12 +70,17 @@ type Region struct {
 // AbortedRange is a producer's records from FirstOffset up to its next abort marker.
 type AbortedRange struct{ ProducerID, FirstOffset int64 }
 
+func abortedFromC(first *C.slipstream_aborted_range, count C.uint32_t) (all []AbortedRange) {
+	for _, aborted := range unsafe.Slice(first, count) {
+		all = append(all, AbortedRange{int64(aborted.producer_id), int64(aborted.first_offset)})
+	}
+	return all
+}
+
 // takeRecords copies what only a successful read has.
 func (f *Fetched) takeRecords(c *C.slipstream_fetched) error {
 	f.NextOffset = int64(c.next_offset)
-	for _, aborted := range unsafe.Slice(c.aborted, c.aborted_count) {
-		f.Aborted = append(f.Aborted, AbortedRange{int64(aborted.producer_id), int64(aborted.first_offset)})
-	}
+	f.Aborted = abortedFromC(c.aborted, c.aborted_count)
 	if c.diverging_end_offset >= 0 {
 		f.Diverging = &EpochEnd{int32(c.diverging_epoch), int64(c.diverging_end_offset)}
 	}
@@ -128,18 +133,18 @@ const (
 	MaxTimestamp = C.SLIPSTREAM_MAX_TIMESTAMP
 )
 
-// OffsetRequest is one partition of a ListOffsets request. Begin with NewOffsetRequest.
+// OffsetRequest is one partition of a ListOffsets request.
 type OffsetRequest struct {
-	Partition     Partition
-	Timestamp     int64 // milliseconds since 1970, Latest, Earliest or MaxTimestamp
-	ReadCommitted bool
-	LeaderEpoch   int32   // that the client takes for current, or NoEpoch
-	TopicID       TopicID // all 0: it is not checked
+	Partition       Partition
+	Timestamp       int64   // milliseconds since 1970, Latest, Earliest or MaxTimestamp
+	ReadUncommitted bool    // the log ends at the high watermark, not at the last stable offset
+	LeaderEpoch     *int32  // that the client takes for current; nil: it is not checked
+	TopicID         TopicID // all 0: it is not checked
 }
 
 // NewOffsetRequest returns a request that works in any leader epoch.
 func NewOffsetRequest(partition Partition, timestamp int64) OffsetRequest {
-	return OffsetRequest{Partition: partition, Timestamp: timestamp, LeaderEpoch: NoEpoch}
+	return OffsetRequest{Partition: partition, Timestamp: timestamp}
 }
 
 // ListedOffset has what a ListOffsets response says about a partition.
@@ -150,14 +155,14 @@ type ListedOffset struct {
 
 // ListOffset takes the timestamp of a ListOffsets request, which may also mean the log's start or end.
 func (r *Replicas) ListOffset(partition Partition, timestamp int64, readCommitted bool, leaderEpoch int32) (ListedOffset, error) {
-	return r.ListOffsetFor(OffsetRequest{Partition: partition, Timestamp: timestamp, ReadCommitted: readCommitted, LeaderEpoch: leaderEpoch})
+	return r.ListOffsetFor(OffsetRequest{Partition: partition, Timestamp: timestamp, ReadUncommitted: !readCommitted, LeaderEpoch: &leaderEpoch})
 }
 
 // ListOffsetFor is ListOffset for a whole request, which can also name the topic id.
 func (r *Replicas) ListOffsetFor(request OffsetRequest) (ListedOffset, error) {
 	c := C.slipstream_offset_request{
-		size: C.sizeof_slipstream_offset_request, flags: C.SLIPSTREAM_CHECK_LEADER_EPOCH | flagIf(request.ReadCommitted, C.SLIPSTREAM_READ_COMMITTED),
-		partition: request.Partition.toC(), timestamp: C.int64_t(request.Timestamp), leader_epoch: C.int32_t(request.LeaderEpoch), topic_id: request.TopicID.toC(),
+		size: C.sizeof_slipstream_offset_request, flags: C.SLIPSTREAM_CHECK_LEADER_EPOCH | flagIf(request.ReadUncommitted, C.SLIPSTREAM_READ_UNCOMMITTED),
+		partition: request.Partition.toC(), timestamp: C.int64_t(request.Timestamp), leader_epoch: epochToC(request.LeaderEpoch), topic_id: request.TopicID.toC(),
 	}
 	listed := C.slipstream_listed_offset{size: C.sizeof_slipstream_listed_offset, offset: -1, timestamp: -1, leader_epoch: -1}
 	err := r.callFor(request.Partition, func(e *C.slipstream_error) C.slipstream_code {

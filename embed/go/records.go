@@ -1,6 +1,6 @@
 package slipstream
 
-// #include <slipstream/slipstream.h>
+// #include "bytes.h"
 import "C"
 
 import (
@@ -88,10 +88,8 @@ func MakeBatch(records []Record, producer *BatchProducer) ([]byte, error) {
 	return C.GoBytes(unsafe.Pointer(batch.bytes), C.int(batch.length)), nil
 }
 
-// ReadRecords returns the records of a Follower's batches from offset `from` on, without markers.
-func ReadRecords(batches []byte, from int64) ([]Record, error) {
-	return Fetched{Batches: batches}.Records(from)
-}
+// Records returns the records of the delivery, without markers.
+func (d Delivery) Records() ([]Record, error) { return Fetched{Batches: d.Batches}.Records(0) }
 
 // Records returns the records from offset `from` on, without markers and without the records of f.Aborted.
 func (f Fetched) Records(from int64) (records []Record, err error) {
@@ -104,7 +102,7 @@ func (f Fetched) Records(from int64) (records []Record, err error) {
 	}
 	var reader *C.slipstream_reader
 	err = call(func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_reader_new_committed(batches.data, batches.length, C.int64_t(from), unsafe.SliceData(aborted), C.size_t(len(aborted)), &reader, e)
+		return C.read_bytes((*C.char)(batches.data), batches.length, C.int64_t(from), unsafe.SliceData(aborted), C.size_t(len(aborted)), &reader, e)
 	})
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ type Options struct {
 	Listen     string // HOST:PORT where followers fetch
 	Properties string // the text of a properties file
 
-	OnNotice           func(Notice) // also gets the lines of log.level=debug; may be nil
+	OnNotice           func(Notice) // also gets the lines of log.level=debug; nil: warnings and errors go to stderr
 	OnISRChange        func(ISRChange)
 	OnReadable         func([]Partition)      // their high watermark has advanced; see ChooseReadable; may be nil
 	OnTransactionCheck func(TransactionCheck) // nil: transactions are refused

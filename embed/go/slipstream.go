@@ -137,6 +137,9 @@ func cString(text string) *C.char {
 	return (*C.char)(unsafe.Pointer(unsafe.StringData(text + "\x00")))
 }
 
+// charsOf returns bytes that C may read during a call. bytes.h says why they are no unsafe.Pointer.
+func charsOf(bytes []byte) *C.char { return (*C.char)(unsafe.Pointer(unsafe.SliceData(bytes))) }
+
 // pinnedString is cString for a field of a struct, which cgo wants pinned.
 func pinnedString(text string, pinner *runtime.Pinner) *C.char {
 	c := cString(text)

@@ -27,6 +27,7 @@ type State struct {
 	Replicas, ISR               []int32
 	MinISR                      int32
 	Eligible, LastEligible      []int32
+	EarlierReplicas             int32 // while a reassignment adds replicas: how many there were; else 0
 }
 
 func (s State) toC() C.slipstream_state {
@@ -35,6 +36,7 @@ func (s State) toC() C.slipstream_state {
 		leader: C.int32_t(s.Leader), leader_epoch: C.int32_t(s.LeaderEpoch), partition_epoch: C.int32_t(s.PartitionEpoch),
 		replicas: idsToC(s.Replicas), isr: idsToC(s.ISR),
 		min_isr: C.int32_t(s.MinISR), eligible: idsToC(s.Eligible), last_eligible: idsToC(s.LastEligible),
+		earlier_replicas: C.int32_t(s.EarlierReplicas),
 	}
 }
 
@@ -44,6 +46,7 @@ func stateFromC(c *C.slipstream_state) *State {
 		Leader: int32(c.leader), LeaderEpoch: int32(c.leader_epoch), PartitionEpoch: int32(c.partition_epoch),
 		Replicas: idsFromC(&c.replicas), ISR: idsFromC(&c.isr),
 		MinISR: int32(c.min_isr), Eligible: idsFromC(&c.eligible), LastEligible: idsFromC(&c.last_eligible),
+		EarlierReplicas: int32(c.earlier_replicas),
 	}
 }
 

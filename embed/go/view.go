@@ -39,10 +39,11 @@ type PartitionInfo struct {
 	State
 	Offline          []int32 // replicas whose broker is dead
 	Adding, Removing []int32 // replicas, while a reassignment is under way
+	Unfit            []int32 // replicas with damage, or whose Table does not serve yet
 }
 
 func partitionInfoFromC(c *C.slipstream_partition_info) PartitionInfo {
-	return PartitionInfo{*stateFromC(c.state), idsFromC(&c.offline), idsFromC(&c.adding), idsFromC(&c.removing)}
+	return PartitionInfo{*stateFromC(c.state), idsFromC(&c.offline), idsFromC(&c.adding), idsFromC(&c.removing), idsFromC(&c.unfit)}
 }
 
 // Topic has what Metadata and DescribeConfigs say about a topic.

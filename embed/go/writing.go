@@ -1,6 +1,6 @@
 package slipstream
 
-// #include <slipstream/slipstream.h>
+// #include "bytes.h"
 import "C"
 
 import (
@@ -9,17 +9,27 @@ import (
 	"unsafe"
 )
 
+// Acks says which replicas must have a batch before Append returns.
+type Acks int32
+
+const (
+	// AcksAll waits for all in-sync replicas. By default these are at least two, and the batch is on their disks.
+	AcksAll Acks = iota
+	// AcksLeader waits for this broker alone, so an election may lose the batch.
+	AcksLeader
+)
+
 // AppendRequest is one partition of a Produce request.
 type AppendRequest struct {
 	Partition       Partition
-	Batch           []byte // gets its offsets and leader epoch
-	AcksAll         bool
+	Batch           []byte // is only read, so requests may share it
+	Acks            Acks
 	TimeoutMillis   int32 // 0: 30 seconds
 	TransactionalID *string
 	Version         int16   // of the request; 0: 11
 	TopicID         TopicID // all 0: it is not checked
 	LeaderEpoch     *int32  // that the caller takes for current; nil: it is not checked
-	Flush           bool    // also wait for an fsync of the leader's log
+	Flush           bool    // wait for an fsync of the leader's log, whatever flush.messages says
 }
 
 // check refuses a request that C is unable to hold.
@@ -35,7 +45,7 @@ func (request AppendRequest) check() error {
 func (request AppendRequest) toC(tag C.uint64_t) C.slipstream_append_request {
 	return C.slipstream_append_request{
 		size: C.sizeof_slipstream_append_request, leader_epoch: epochToC(request.LeaderEpoch),
-		flags: C.SLIPSTREAM_BORROW | C.SLIPSTREAM_CHECK_LEADER_EPOCH | flagIf(!request.AcksAll, C.SLIPSTREAM_ACKS_LEADER) | flagIf(request.Flush, C.SLIPSTREAM_FLUSH),
+		flags: C.SLIPSTREAM_BORROW | C.SLIPSTREAM_CHECK_LEADER_EPOCH | flagIf(request.Acks == AcksLeader, C.SLIPSTREAM_ACKS_LEADER) | flagIf(request.Flush, C.SLIPSTREAM_FLUSH),
 		tag:   tag, partition: request.Partition.toC(), timeout_ms: timeoutToC(request.TimeoutMillis), version: C.int32_t(request.Version),
 		topic_id: request.TopicID.toC(),
 	}
@@ -80,8 +90,7 @@ func appendedFromC(c *C.slipstream_appended) Appended {
 	return appended
 }
 
-// Append returns when this log has the batch, or with AcksAll when all in-sync replicas have it.
-// That may be this broker alone, unless min.insync.replicas is 2 or more.
+// Append returns when all in-sync replicas have the batch, unless the request has AcksLeader.
 func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) {
 	appended = nothingAppended
 	if err := request.check(); err != nil {
@@ -92,7 +101,7 @@ func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) 
 	batch := request.pinBatch(&pinner)
 	err = r.request(request.Partition, func(tag C.uint64_t, e *C.slipstream_error) C.slipstream_code {
 		c := request.toC(tag)
-		return C.slipstream_replicas_append(r.handle, &c, batch.bytes, batch.length, batch.transactional_id, e)
+		return C.append_bytes(r.handle, &c, (*C.char)(batch.bytes), batch.length, batch.transactional_id, e)
 	}, func(event *C.slipstream_event) {
 		appended = appendedFromC(event.appended)
 	})
@@ -100,7 +109,7 @@ func (r *Replicas) Append(request AppendRequest) (appended Appended, err error) 
 }
 
 // DeleteRecords deletes the records below offset; -1: below the high watermark.
-// It waits up to 2 seconds for the in-sync replicas, and then succeeds without them.
+// It succeeds once all in-sync replicas have stored the new log start, and waits 30 seconds for that.
 func (r *Replicas) DeleteRecords(partition Partition, offset int64) error {
 	name := partition.toC()
 	return r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {
@@ -108,8 +117,7 @@ func (r *Replicas) DeleteRecords(partition Partition, offset int64) error {
 	})
 }
 
-// DeleteRecordsConfirmed returns the low watermark once all in-sync replicas have stored the new log start.
-// Otherwise it fails with Timeout. A timeout of 0 means 30 seconds.
+// DeleteRecordsConfirmed is DeleteRecords for a client's request, and returns the low watermark. A timeout of 0 means 30 seconds.
 func (r *Replicas) DeleteRecordsConfirmed(partition Partition, offset int64, timeoutMillis int32) (int64, error) {
 	name, lowWatermark := partition.toC(), C.int64_t(-1)
 	err := r.callFor(partition, func(e *C.slipstream_error) C.slipstream_code {

@@ -48,7 +48,7 @@ void AppendInbox::Add(AppendCalls& calls) {
       }
 
       while (!calls.empty() && open_->bytes < kHandOverBytesMax) {
-        open_->bytes += calls.front().batch.size();
+        open_->bytes += calls.front().batch().size();
         open_->calls.Take(calls.front());
       }
       if (open_->bytes >= kHandOverBytesMax) open_ = nullptr;

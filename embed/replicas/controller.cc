@@ -30,7 +30,8 @@ ControllerContext ContextOf(const State& state, const Brokers& alive, const Logs
   ControllerContext context;
   for (const int32_t broker : alive) context.brokers[BrokerId{broker}] = {};
   context.assignments[NameOf(state)] = ToIds(state.replicas);
-  for (const int32_t broker : state.replicas) context.registrations[BrokerId{broker}].min_isr = state.min_isr;
+  const int32_t min_isr = state.earlier_replicas > 0 ? std::min(state.min_isr, state.earlier_replicas) : state.min_isr;
+  for (const int32_t broker : state.replicas) context.registrations[BrokerId{broker}].min_isr = min_isr;
   for (const auto& [broker, stored] : logs) {
     if (alive.contains(broker) && IsLogOf(state, stored))
       context.logs[{NameOf(state), BrokerId{broker}}] = ToReplicaLog(stored);
@@ -57,7 +58,8 @@ State With(State state, const Leadership& leadership) {
   return state;
 }
 
-State WithIsr(const State& state, const std::vector<int32_t>& isr) {
+State WithIsr(State state, const std::vector<int32_t>& isr) {
+  if (isr.size() == state.replicas.size()) state.earlier_replicas = 0;  // a growth has no other last step
   Leadership leadership = LeadershipOf(state);
   SetIsr(NameOf(state), ToIds(isr), ContextOf(state, {}), leadership);
   return With(state, leadership);
@@ -198,10 +200,6 @@ std::optional<State> BrokerStarted(const State& state, int32_t broker, const Bro
   return With(state, led);
 }
 
-std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive) {
-  return BrokerStarted(state, broker, alive, state.min_isr > 1 ? LastStop::kUnclean : LastStop::kClean);
-}
-
 std::optional<State> ElectMostComplete(const State& state, const Logs& logs, const Brokers& alive) {
   return ElectMostCompleteAfter(state, {}, logs, alive);
 }
@@ -247,12 +245,18 @@ std::optional<State> ReassignFrom(const State& state, const std::vector<int32_t>
 
   Reassignment change{.origin = ToIds(origin), .target = ToIds(replicas)};
   std::erase_if(change.origin, [&](BrokerId broker) { return !Has(state.replicas, broker.value); });
-  if (MayEndReassignment(change, LeadershipOf(state))) return ChangeReplicas(state, replicas, alive);
+  State next = state;
+  if (MayEndReassignment(change, LeadershipOf(state))) {
+    next.earlier_replicas = 0;
+    return ChangeReplicas(next, replicas, alive);
+  }
 
   std::vector<int32_t> all = replicas;
   for (const int32_t broker : state.replicas)
     if (!Has(replicas, broker)) all.push_back(broker);
-  return state.replicas == all ? std::nullopt : ChangeReplicas(state, all, alive);
+  if (state.earlier_replicas == 0 && all.size() > state.replicas.size())
+    next.earlier_replicas = static_cast<int32_t>(state.replicas.size());
+  return state.replicas == all ? std::nullopt : ChangeReplicas(next, all, alive);
 }
 
 }  // namespace slipstream::controller

@@ -163,6 +163,7 @@ absl::StatusOr<AssignedPartition> ToAssigned(const Replicas::State& state) {
                               .leader_epoch = LeaderEpoch{state.leader_epoch},
                               .partition_epoch = state.partition_epoch};
   converted.min_isr = state.min_isr;
+  converted.earlier_replicas = state.earlier_replicas;
   converted.topic_id = ToUuid(state.topic_id);
   if (converted.topic_id.IsZero()) return refuse("topic_id is all 0");
   for (const int32_t broker : state.replicas) converted.replicas.push_back(BrokerId{broker});
@@ -181,6 +182,7 @@ Replicas::State ToState(const AssignedPartition& state) {
                             .leader_epoch = state.leader_epoch.value,
                             .partition_epoch = state.partition_epoch};
   converted.min_isr = state.min_isr;
+  converted.earlier_replicas = state.earlier_replicas;
   converted.topic_id = ToTopicId(state.topic_id);
   for (const BrokerId broker : state.replicas) converted.replicas.push_back(broker.value);
   for (const BrokerId broker : state.isr) converted.isr.push_back(broker.value);

@@ -1,4 +1,5 @@
 #include "embed/replicas/engine.h"
+#include "embed/unheard_warning.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -96,6 +97,12 @@ Replicas::Status Replicas::Engine::OnEach(const std::function<asio::awaitable<St
 void Replicas::Engine::Notice(const FollowNotice& notice) {
   if (options_.on_notice) calls_->PostNews([this, text = notice.text] { options_.on_notice(text); });
   if (options_.on_event) calls_->PostNews([this, event = ToEvent(notice)] { options_.on_event(event); });
+  if (!options_.on_notice && !options_.on_event && notice.severity != NoticeSeverity::kInfo)
+    calls_->PostNews([text = notice.text] { PrintUnheardWarning(text); });
+}
+
+void Replicas::Engine::SetWithoutController(bool is_without) {
+  if (!is_without_controller_.exchange(is_without) && is_without) ++controller_outages_;
 }
 
 // Changes that come while the embedder handles the last ones are reported together.
@@ -350,7 +357,7 @@ std::vector<Replicas::Replica> Replicas::Engine::Describe() {
 }
 
 Replicas::Counters Replicas::Engine::Count() {
-  Counters all;
+  Counters all{.controller_outages = controller_outages_, .without_controller = is_without_controller_ ? 1U : 0U};
   const Status status = OnEach([&](ReplicaShard& shard) -> asio::awaitable<Status> {
     shard.AddCounters(all);
     co_return Status();

@@ -37,6 +37,8 @@ class Replicas::Engine final {
   EmbedderCalls& calls() { return *calls_; }
   BrokerId broker() const { return settings_.replicas.broker; }
   const TopicConfig& topic_defaults() const { return settings_.topics; }
+  bool has_written_min_isr() const { return settings_.has_written_min_isr; }
+  void SetWithoutController(bool is_without);  // for the counters of a member
   const std::vector<std::filesystem::path>& log_dirs() const { return settings_.logs.log_dirs; }
   OpenTables& tables() { return tables_; }
   ReplicaShard& first() { return *shards_.front(); }
@@ -104,6 +106,9 @@ class Replicas::Engine final {
   std::function<void(ReplicaHealth)> tell_health_;        // likewise; may be empty
   OpenTables tables_{
       [this](auto not_serving, auto overdue) { OnTableHealth(std::move(not_serving), std::move(overdue)); }};
+
+  std::atomic<uint64_t> controller_outages_{0};
+  std::atomic<bool> is_without_controller_{false};
 
   std::mutex close_mutex_;
   std::optional<DebugListener> debug_;  // with log.level=debug, until Close

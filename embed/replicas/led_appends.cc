@@ -52,8 +52,8 @@ LedAppends::LedAppends(asio::io_context& io, Broker& broker, const LedRequests& 
 }
 
 LedAppends::Producer LedAppends::ProducerOf(const AppendCall& call) {
-  const bool has_header = call.batch.size() >= kBatchHeaderBytes;
-  return {ToTopicPartition(call.request.partition), has_header ? RecordBatchView(call.batch).producer_id() : -1};
+  const bool has_header = call.batch().size() >= kBatchHeaderBytes;
+  return {ToTopicPartition(call.request.partition), has_header ? RecordBatchView(call.batch()).producer_id() : -1};
 }
 
 void LedAppends::Start(AppendCalls& calls) {
@@ -89,10 +89,13 @@ void LedAppends::QueueOne(AppendCall& call, Target& target) {
     if (const auto held = held_.find(ProducerOf(call)); held != held_.end()) return held->second.Take(call);
   }
 
-  if (call.batch.size() >= kBatchHeaderBytes) StampBaseOffset(call.batch, Offset{0});  // an earlier try has set another
+  const bool is_from_a_log =
+      call.batch().size() >= kBatchHeaderBytes && RecordBatchView(call.batch()).base_offset() != Offset{0};
+  if (is_from_a_log) StampBaseOffset(call.Writable(), Offset{0});  // as the checks expect of a producer
+
   std::optional<ProduceVerdict> unfinished;
-  if (call.terms.has_transactional_id && ProduceHandler::BeginsTransaction(*target.partition, call.batch)) {
-    call.beginning = handler_.EnterTransaction(*target.partition, call.batch, call.terms.version);
+  if (call.terms.has_transactional_id && ProduceHandler::BeginsTransaction(*target.partition, call.batch())) {
+    call.beginning = handler_.EnterTransaction(*target.partition, call.batch(), call.terms.version);
   } else {
     unfinished = handler_.CheckAndQueue(call, *target.topic, *target.partition, executor_);
     if (!unfinished) return;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/requests/delete_records_handler.h"
 #include "broker/requests/describe_producers.h"
 #include "broker/requests/offsets_handler.h"
 #include "broker/requests/txn_markers_handler.h"
@@ -32,6 +33,22 @@ KafkaError LedRequests::CheckThatItLeads(const TopicPartition& partition, Leader
   return replica->second.role == ReplicaManager::Role::kLeader ? KafkaError::kNone : KafkaError::kNotLeaderOrFollower;
 }
 
+asio::awaitable<Replicas::Status> LedRequests::ProveLeadership(const TopicPartition& partition,
+                                                               LeadershipProof& proof) {
+  DelayedOperations& delayed = broker_.service().delayed();
+  ThisProcess client;
+  for (;;) {
+    HostedPartition* const led = broker_.catalog().FindPartition(partition);
+    if (led == nullptr || led->leaving || delayed.stopped() || CheckThatItLeads(partition) != KafkaError::kNone)
+      co_return ToStatus(KafkaError::kNotLeaderOrFollower, partition);
+
+    const std::optional<LeadershipProof> proven = co_await slipstream::ProveLeadership(*led, delayed, client);
+    if (!proven) continue;
+    proof = *proven;
+    co_return Status();
+  }
+}
+
 asio::awaitable<Replicas::Status> LedRequests::WriteMarker(const Replicas::Marker& marker) {
   const TopicPartition partition = ToTopicPartition(marker.partition);
   if (const KafkaError error = CheckThatItLeads(partition); error != KafkaError::kNone)
@@ -54,7 +71,7 @@ asio::awaitable<Replicas::Status> LedRequests::WriteMarker(const Replicas::Marke
 }
 
 asio::awaitable<Replicas::Status> LedRequests::DeleteRecords(const TopicPartition& partition, Offset offset,
-                                                             DeletionWait wait, std::chrono::milliseconds timeout,
+                                                             std::chrono::milliseconds timeout,
                                                              int64_t& low_watermark) {
   if (const KafkaError error = CheckThatItLeads(partition); error != KafkaError::kNone)
     co_return ToStatus(error, partition);
@@ -64,7 +81,8 @@ asio::awaitable<Replicas::Status> LedRequests::DeleteRecords(const TopicPartitio
       {.name = partition.topic, .partitions = {{.partition_index = partition.partition, .offset = offset}}}};
   DeleteRecordsResponse response;
   ThisProcess client;
-  co_await HandleDeleteRecords(request, broker_.catalog(), broker_.service().delayed(), client, response, wait);
+  co_await HandleDeleteRecords(request, broker_.catalog(), broker_.service().delayed(), client, response,
+                               DeletionWait::kIsr);
 
   const DeleteRecordsPartitionResult& result = response.topics.front().partitions.front();
   low_watermark = result.low_watermark.value;

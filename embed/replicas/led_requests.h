@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/broker.h"
-#include "broker/requests/delete_records_handler.h"
+#include "broker/partition/leadership_proof.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {
@@ -28,8 +28,10 @@ class LedRequests {
 
   KafkaError CheckThatItLeads(const TopicPartition& partition, LeaderEpoch epoch = {},
                               const Replicas::TopicId& topic_id = {}) const;
+  // For a Table. Begins again if this broker leads in the next leader epoch too.
+  asio::awaitable<Status> ProveLeadership(const TopicPartition& partition, LeadershipProof& proof);
   asio::awaitable<Status> WriteMarker(const Replicas::Marker& marker);
-  asio::awaitable<Status> DeleteRecords(const TopicPartition& partition, Offset offset, DeletionWait wait,
+  asio::awaitable<Status> DeleteRecords(const TopicPartition& partition, Offset offset,
                                         std::chrono::milliseconds timeout, int64_t& low_watermark);
   Status ListProducers(const TopicPartition& partition, std::vector<Replicas::ActiveProducer>& producers) const;
   asio::awaitable<Status> ListOffset(const Replicas::OffsetRequest& request, Replicas::ListedOffset& listed) const;

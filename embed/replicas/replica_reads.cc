@@ -155,10 +155,6 @@ bool ReplicaReads::KnowsEnd(const TopicPartition& partition, Offset high_waterma
   return Leads(partition) && broker_.catalog().FindPartition(partition)->KnowsEndAt(high_watermark);
 }
 
-Offset ReplicaReads::ConfirmedAlone(const TopicPartition& partition) const {
-  return Leads(partition) ? broker_.catalog().FindPartition(partition)->confirmed_end : Offset{0};
-}
-
 std::optional<Offset> ReplicaReads::LeaderHighWatermark(const TopicPartition& partition, LogDirKey log_dir) const {
   for (const FollowedReplicas::Followed* const followed : replicas_.followed().InLogDir(log_dir)) {
     if (followed->state.partition != partition) continue;
@@ -380,6 +376,7 @@ asio::awaitable<Replicas::Status> ReplicaReads::Read(const Replicas::ReadRequest
 void ReplicaReads::EndRead(const Replicas::ReadRequest& request, const Status& status, Replicas::Fetched& fetched) {
   --counters_.waiting_reads;
   if (!status.ok()) fetched = {.records = {.next_offset = request.offset}};
+  fetched.offset = request.offset;
 
   const HostedTopic* const topic = broker_.catalog().Find(request.partition.topic);
   const HostedPartition* const led = topic == nullptr ? nullptr : topic->Find(request.partition.index);

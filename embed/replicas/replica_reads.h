@@ -65,7 +65,6 @@ class ReplicaReads {
   LeaderEpoch LeaderEpochOf(const TopicPartition& partition) const;  // -1: it has no role
   bool Leads(const TopicPartition& partition) const;
   bool KnowsEnd(const TopicPartition& partition, Offset high_watermark) const;  // as Fetched::knows_end
-  Offset ConfirmedAlone(const TopicPartition& partition) const;  // HostedPartition::confirmed_end; 0 on a follower
   // Returns the last one that a leader has sent to this follower. Searches all followed partitions.
   std::optional<Offset> LeaderHighWatermark(const TopicPartition& partition, LogDirKey log_dir) const;
 

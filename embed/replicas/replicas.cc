@@ -17,7 +17,7 @@ namespace {
 
 using Status = Replicas::Status;
 
-constexpr std::chrono::seconds kDeleteRecordsWait{2};
+constexpr std::chrono::seconds kDeleteRecordsWait{30};
 
 // Run `work` on the shard's thread, and wait for it. The first takes a coroutine.
 Status AwaitOn(ReplicaShard& shard, const auto& work) {
@@ -117,7 +117,7 @@ void Replicas::Append(AppendRequest request, std::function<void(const Status& st
   shard.Append(calls);
 }
 
-Status Replicas::Append(const Partition& partition, std::span<std::byte> batch, Acks acks,
+Status Replicas::Append(const Partition& partition, std::span<const std::byte> batch, Acks acks,
                         std::chrono::milliseconds timeout, int64_t& offset) {
   offset = -1;
   return WithoutExceptions([&] {
@@ -135,7 +135,7 @@ Status Replicas::Append(const Partition& partition, std::span<std::byte> batch, 
   });
 }
 
-void Replicas::Append(const Partition& partition, std::span<std::byte> batch, Acks acks,
+void Replicas::Append(const Partition& partition, std::span<const std::byte> batch, Acks acks,
                       std::chrono::milliseconds timeout,
                       std::function<void(const Status& status, int64_t offset)> done) {
   Append({partition, batch, acks, timeout}, [done = std::move(done)](const Status& status, const Appended& appended) {
@@ -177,23 +177,18 @@ void Replicas::Read(ReadRequest request, std::function<void(const Status& status
       ReportTo(engine_->calls(), std::move(done)));
 }
 
-Status Replicas::Read(const Partition& partition, int64_t offset, size_t bytes_max, Records& records) const {
+Status Replicas::Read(const Partition& partition, int64_t offset, size_t bytes_max, Fetched& fetched) const {
   const ReadRequest request{.partition = partition, .offset = offset, .bytes_max = bytes_max};
-  records.batches.clear();
-  Fetched fetched{.records = {std::move(records.batches), offset}};  // keeps its memory from call to call
+  fetched.records.batches.clear();
+  fetched = {.records = {std::move(fetched.records.batches), offset}};  // keeps its memory from call to call
   ReplicaShard& shard = engine_->ShardOf(partition);
-  Status status = AwaitOn(shard, [&] { return shard.reads().Read(request, fetched); });
-  records = std::move(fetched.records);
-  return status;
+  return AwaitOn(shard, [&] { return shard.reads().Read(request, fetched); });
 }
 
 void Replicas::Read(const Partition& partition, int64_t offset, size_t bytes_min, size_t bytes_max,
                     std::chrono::milliseconds wait,
-                    std::function<void(const Status& status, Records& records)> done) const {
-  Read({partition, offset, bytes_min, bytes_max, wait},
-       [done = std::move(done)](const Status& status, Fetched& fetched) {
-         if (done) done(status, fetched.records);
-       });
+                    std::function<void(const Status& status, Fetched& fetched)> done) const {
+  Read({partition, offset, bytes_min, bytes_max, wait}, std::move(done));
 }
 
 void Replicas::ReadAll(std::vector<ReadRequest> requests, const ReadLimits& limits,
@@ -242,12 +237,7 @@ Status Replicas::ConfigureTopic(const std::string& topic, const TopicId& topic_i
 
 Status Replicas::DeleteRecords(const Partition& partition, int64_t offset) {
   int64_t low_watermark = -1;
-  const TopicPartition name = ToTopicPartition(partition);
-  ReplicaShard& shard = engine_->ShardOf(partition);
-  return AwaitOn(shard, [&] {
-    return shard.led().DeleteRecords(name, Offset{offset}, DeletionWait::kIsrIfPossible, kDeleteRecordsWait,
-                                     low_watermark);
-  });
+  return DeleteRecordsConfirmed(partition, offset, kDeleteRecordsWait, low_watermark);
 }
 
 Status Replicas::DeleteRecordsConfirmed(const Partition& partition, int64_t offset, std::chrono::milliseconds timeout,
@@ -255,9 +245,7 @@ Status Replicas::DeleteRecordsConfirmed(const Partition& partition, int64_t offs
   low_watermark = -1;
   const TopicPartition name = ToTopicPartition(partition);
   ReplicaShard& shard = engine_->ShardOf(partition);
-  return AwaitOn(shard, [&] {
-    return shard.led().DeleteRecords(name, Offset{offset}, DeletionWait::kIsr, timeout, low_watermark);
-  });
+  return AwaitOn(shard, [&] { return shard.led().DeleteRecords(name, Offset{offset}, timeout, low_watermark); });
 }
 
 Status Replicas::SetQuotas(const Quotas& quotas) {

@@ -88,6 +88,10 @@ absl::Status ReadSecurity(const WrittenSecurity& written, ReplicasSettings& sett
     if (protocol != "SSL" && absl::StartsWith(name, "ssl."))
       return refuse(absl::StrCat(name, " has no effect without security.protocol=SSL"));
   }
+  if (protocol.empty() && !asio::ip::make_address(settings.listen_ip).is_loopback())
+    return refuse(absl::StrCat("everybody who reaches ", settings.listen.ToString(),
+                               " could read the records and pose as a follower. Set security.protocol=SSL with the "
+                               "brokers' certificates, or security.protocol=PLAINTEXT if you trust the network"));
   if (protocol.empty() || protocol == "PLAINTEXT") return absl::OkStatus();
   if (protocol != "SSL") return refuse("security.protocol is neither PLAINTEXT nor SSL");
   SLIP_ASSIGN_OR_RETURN(settings.replicas.client.security, ParseSecurityConfig(written));
@@ -163,6 +167,7 @@ absl::Status ReadProperties(const Replicas::Options& options, ReplicasSettings& 
   TakeFetchProperties(written, settings);
   SLIP_RETURN_IF_ERROR(table.Apply(written));
   SLIP_RETURN_IF_ERROR(RefuseIgnoredEssentials(table.Ignored()));
+  settings.has_written_min_isr = !table.PlaceOf("min.insync.replicas").empty();
   const absl::Status secured = ReadSecurity(security, settings);
   WipeSecurity(security);
   SLIP_RETURN_IF_ERROR(table.Locate(secured));
@@ -197,7 +202,8 @@ absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) 
     return refuse("log_dirs: a path is empty");
   if (!options.on_isr_changes) return refuse("on_isr_changes is empty: the ISR would never change");
   ReplicasSettings settings;
-  settings.logs.log.retention_ms = std::chrono::milliseconds(-1);
+  settings.topics = SafeTopicDefaults();
+  settings.logs.log = settings.topics.log;
   settings.logs.log_dirs = options.log_dirs;
   SLIP_RETURN_IF_ERROR(MakeLogDirsAbsolute(settings.logs.log_dirs));
   settings.logs.cluster_id = options.cluster_id;

@@ -22,10 +22,11 @@ struct ReplicasSettings {
   LogManagerConfig logs;
   CompactionLimits compaction;
   ReplicaManagerConfig replicas;
-  TopicConfig topics;           // of topics without settings of their own
-  Endpoint listen;              // of the first thread
-  std::string listen_ip;        // of its host
-  std::string advertised_host;  // in Replicas::address
+  TopicConfig topics;                // of topics without settings of their own
+  bool has_written_min_isr = false;  // the properties name min.insync.replicas
+  Endpoint listen;                   // of the first thread
+  std::string listen_ip;             // of its host
+  std::string advertised_host;       // in Replicas::address
   size_t threads = 1;
   std::string log_level = "info";
   std::optional<TlsConfig> tls;      // between brokers; nullopt: none

@@ -36,7 +36,8 @@ absl::Status CheckOutsideOfLogs(const std::filesystem::path& directory,
   return absl::OkStatus();
 }
 
-TableGoal GoalAfter(int64_t offset) { return {.end = Offset{std::min(offset, TablePosition::kUnknown.value - 1) + 1}}; }
+constexpr TableGoal kBarrier = std::nullopt;
+TableGoal GoalAfter(int64_t offset) { return Offset{std::min(offset, TablePosition::kUnknown.value - 1) + 1}; }
 
 // Without memory for the wait, `done` runs at once, on the caller's thread.
 template <class Done>
@@ -76,7 +77,27 @@ Table::~Table() {
   if (process_ != ::getpid()) engine_.release();  // NOLINT(bugprone-unused-return-value): its thread is not here
 }
 
-Table::Status Table::Get(std::string_view key, std::optional<std::string>& value) const {
+Table::Status Table::Get(std::string_view key, std::chrono::milliseconds timeout,
+                         std::optional<std::string>& value) const {
+  int32_t leader_epoch = -1;
+  Status status = Barrier(timeout, leader_epoch);
+  if (status.ok()) return Peek(key, value);
+  value.reset();
+  return status;
+}
+
+Table::Status Table::Scan(std::string_view prefix, std::chrono::milliseconds timeout, const Visitor& visit) const {
+  return ScanFrom(prefix, "", timeout, visit);
+}
+
+Table::Status Table::ScanFrom(std::string_view prefix, std::string_view start, std::chrono::milliseconds timeout,
+                              const Visitor& visit) const {
+  int32_t leader_epoch = -1;
+  Status status = Barrier(timeout, leader_epoch);
+  return status.ok() ? PeekScanFrom(prefix, start, visit) : std::move(status);
+}
+
+Table::Status Table::Peek(std::string_view key, std::optional<std::string>& value) const {
   value.reset();
   return WithoutExceptions([&] {
     return engine_->Read([&](TableStore& store) -> absl::Status {
@@ -86,9 +107,11 @@ Table::Status Table::Get(std::string_view key, std::optional<std::string>& value
   });
 }
 
-Table::Status Table::Scan(std::string_view prefix, const Visitor& visit) const { return ScanFrom(prefix, "", visit); }
+Table::Status Table::PeekScan(std::string_view prefix, const Visitor& visit) const {
+  return PeekScanFrom(prefix, "", visit);
+}
 
-Table::Status Table::ScanFrom(std::string_view prefix, std::string_view start, const Visitor& visit) const {
+Table::Status Table::PeekScanFrom(std::string_view prefix, std::string_view start, const Visitor& visit) const {
   return WithoutExceptions([&] {
     return engine_->Read([&](TableStore& store) {
       return store.Scan({prefix.data(), prefix.size()}, {start.data(), start.size()},
@@ -104,14 +127,9 @@ Table::Status Table::WaitFor(int64_t offset, std::chrono::milliseconds timeout) 
   return WithoutExceptions([&] { return engine_->Await(GoalAfter(offset), timeout, leader_epoch); });
 }
 
-Table::Status Table::CatchUp(std::chrono::milliseconds timeout, int32_t& leader_epoch) const {
-  leader_epoch = -1;
-  return WithoutExceptions([&] { return engine_->Await({TableGoal::Kind::kConfirmed}, timeout, leader_epoch); });
-}
-
 Table::Status Table::Barrier(std::chrono::milliseconds timeout, int32_t& leader_epoch) const {
   leader_epoch = -1;
-  return WithoutExceptions([&] { return engine_->Await({TableGoal::Kind::kLogEnd}, timeout, leader_epoch); });
+  return WithoutExceptions([&] { return engine_->Await(kBarrier, timeout, leader_epoch); });
 }
 
 void Table::AsyncWaitFor(int64_t offset, std::chrono::milliseconds timeout,
@@ -121,12 +139,8 @@ void Table::AsyncWaitFor(int64_t offset, std::chrono::milliseconds timeout,
              [done = std::move(done)](const Status& status, int32_t) { done(status); });
 }
 
-void Table::AsyncCatchUp(std::chrono::milliseconds timeout, LeaderDone done) const {
-  if (done) AwaitLater(*engine_, {TableGoal::Kind::kConfirmed}, timeout, std::move(done));
-}
-
 void Table::AsyncBarrier(std::chrono::milliseconds timeout, LeaderDone done) const {
-  if (done) AwaitLater(*engine_, {TableGoal::Kind::kLogEnd}, timeout, std::move(done));
+  if (done) AwaitLater(*engine_, kBarrier, timeout, std::move(done));
 }
 
 Table::Progress Table::progress() const {

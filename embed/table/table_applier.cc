@@ -117,7 +117,7 @@ TableApplier::Pause TableApplier::EndRead(const Step& step, const TableLog::Resu
   if (!has_replica_) return Fail(ToStatus(KafkaError::kUnknownTopicOrPartition, partition_));
 
   const TableLogFacts& log = *read.facts;
-  WarnOfRetention(log);
+  CheckRetention(log);
   if (const char* const why = FindBreak(position, log)) return Rebuild(why, log);
   if (log.start > position.next)
     return Fail(TableError(partition_, Replicas::Code::kOutOfRange, KafkaError::kOffsetOutOfRange,
@@ -138,15 +138,12 @@ TableApplier::Pause TableApplier::EndRead(const Step& step, const TableLog::Resu
   return is_idle ? kPollInterval : pause;
 }
 
-// A log without a role may not have its topic's settings yet.
-void TableApplier::WarnOfRetention(const TableLogFacts& log) {
+// The table keeps applying records, so that it serves at once if the settings are corrected in time.
+void TableApplier::CheckRetention(const TableLogFacts& log) {
   if (log.leader_epoch < LeaderEpoch{0}) return;
-  if (std::exchange(has_warned_, log.deletes_old) || !log.deletes_old) return;
-  listener_.notice({.severity = NoticeSeverity::kWarning,
-                    .text = absl::StrCat("table of ", partition_.ToString(),
-                                         ": its topic deletes records by age or size, and the table cannot be built "
-                                         "again without them; set cleanup.policy=compact"),
-                    .partitions = {partition_}});
+  if (std::exchange(is_refused_, log.RefusesTable()) || !is_refused_) return;
+  listener_.notice(
+      {.severity = NoticeSeverity::kError, .text = TableIsRefused(partition_).message, .partitions = {partition_}});
 }
 
 TableApplier::Pause TableApplier::Apply(const TableLog::Result& read) {
@@ -232,6 +229,7 @@ void TableApplier::Publish() {
   const TablePosition& position = store_.position();
   Table::Progress progress = counts_;
   progress.status = status_.ok() ? StatusOfPosition(position) : status_;
+  if (is_refused_ && status_.ok()) progress.status = TableIsRefused(partition_);
   progress.next_offset = position.next.value;
   listener_.publish({progress.status, position, checked_in_}, progress);
 

@@ -47,7 +47,7 @@ class TableApplier {
   std::optional<Pause> BeginRead();  // nullopt: the read has begun
   Pause EndRead(const Step& step, const TableLog::Result& read);
   absl::Status OpenStore();
-  void WarnOfRetention(const TableLogFacts& log);
+  void CheckRetention(const TableLogFacts& log);
   Pause Rebuild(absl::string_view why, const TableLogFacts& log);
   Pause Apply(const TableLog::Result& read);
   absl::Status Discard(absl::string_view why);
@@ -68,7 +68,7 @@ class TableApplier {
   Table::Progress counts_;      // only records and rebuilds
   bool is_at_end_ = false;      // the last read has left no committed record
   bool has_caught_up_ = false;  // since it has last begun to serve
-  bool has_replica_ = true, has_warned_ = false;
+  bool has_replica_ = true, is_refused_ = false;
 
   std::mutex damage_mutex_;
   absl::Status damage_;

@@ -58,13 +58,34 @@ asio::awaitable<Replicas::Status> ReadForTable(ReplicaReads& reads, const TableP
   facts.leader_epoch = leader_epoch;
   facts.leads = reads.Leads(partition);
   facts.knows_end = reads.KnowsEnd(partition, facts.high_watermark);
-  facts.confirmed_alone = std::min(reads.ConfirmedAlone(partition), facts.end);
   if (wanted && wanted->wants_leaders_end && !facts.leads)
     facts.leader_high_watermark = reads.LeaderHighWatermark(partition, log_dir);
   co_return status;
 }
 
+asio::awaitable<Replicas::Status> ProveForTable(ReplicaShard& shard, const TablePosition& position,
+                                                TableLog::Result& result) {
+  const Replicas::Status proven = co_await shard.led().ProveLeadership(position.partition, result.proof);
+  if (!proven.ok()) co_return shard.ExplainClosing(proven);
+
+  const std::optional<TableLog::Request> only_facts;
+  co_return co_await ReadForTable(shard.reads(), position, only_facts, result);
+}
+
+auto ReportTo(TableLog::Done done) {
+  return [done = std::move(done)](Replicas::Status status, TableLog::Result& result) {
+    result.status = std::move(status);
+    done(result);
+  };
+}
+
 }  // namespace
+
+void TableLog::Prove(const TablePosition& position, Done done) const {
+  shard_.Start(
+      Result(), [&shard = shard_, position](Result& result) { return ProveForTable(shard, position, result); },
+      ReportTo(std::move(done)));
+}
 
 void TableLog::Read(const TablePosition& position, const Request& request, Done done) const {
   Start(position, request, std::move(done));
@@ -80,10 +101,7 @@ void TableLog::Start(const TablePosition& position, std::optional<Request> reque
       [&shard = shard_, position, request](Result& result) {
         return ReadForTable(shard.reads(), position, request, result);
       },
-      [done = std::move(done)](Replicas::Status status, Result& result) {
-        result.status = std::move(status);
-        done(result);
-      });
+      ReportTo(std::move(done)));
 }
 
 }  // namespace slipstream

@@ -18,6 +18,7 @@ class TableLog {
     Replicas::Status status = {};
     std::optional<TableLogFacts> facts = {};  // as of the records; also after some errors, such as kOutOfRange
     Replicas::Fetched fetched = {};
+    LeadershipProof proof = {};  // of Prove
   };
   // Runs on the shard's thread. If the shard is closed, it may run on the caller's thread, before the call returns.
   using Done = std::function<void(Result& result)>;
@@ -34,6 +35,8 @@ class TableLog {
   void Read(const TablePosition& position, const Request& request, Done done) const;
   // Finds only the facts, without leader_high_watermark.
   void Inspect(const TablePosition& position, Done done) const;
+  // Waits until this broker has proven that it leads, and then does the same.
+  void Prove(const TablePosition& position, Done done) const;
 
  private:
   void Start(const TablePosition& position, std::optional<Request> request, Done done) const;

@@ -47,8 +47,10 @@ struct TableLogFacts {
 
   LeaderEpoch leader_epoch = {};  // -1: it has no role
   bool leads = false, knows_end = false;
-  Offset confirmed_alone{0};  // the end of the records that this leader has acknowledged without its followers
   std::optional<Offset> leader_high_watermark = {};  // on a follower, once the leader has responded
+
+  // A log without a role may not have its topic's settings yet.
+  bool RefusesTable() const { return deletes_old && leader_epoch >= LeaderEpoch{0}; }
 };
 
 // Returns why the log does not continue the position; nullptr: it does.

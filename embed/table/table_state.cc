@@ -2,8 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
-
 #include "embed/replicas/conversions.h"
 
 namespace slipstream {
@@ -21,6 +19,12 @@ Replicas::Status TableIsLoading(const TopicPartition& partition, absl::string_vi
   return TableError(partition, Replicas::Code::kUnavailable, KafkaError::kCoordinatorLoadInProgress, why);
 }
 
+Replicas::Status TableIsRefused(const TopicPartition& partition) {
+  return TableError(partition, Replicas::Code::kRefused, KafkaError::kPolicyViolation,
+                    "its topic deletes records by age or size, and the table cannot be built again without them; set "
+                    "cleanup.policy=compact");
+}
+
 Replicas::Status StatusOfPosition(const TablePosition& position) {
   if (position.serves()) return {};
   const std::string rest = position.serves_from == TablePosition::kUnknown
@@ -30,25 +34,15 @@ Replicas::Status StatusOfPosition(const TablePosition& position) {
 }
 
 // The table may not have noticed a truncation or a new topic yet. So only a look at the log proves success.
-std::optional<Replicas::Status> JudgeWait(TableGoal& goal, const TableState& table, const TableLogFacts& log) {
+std::optional<std::variant<Offset, Replicas::Status>> JudgeWaits(const TableState& table, const TableLogFacts& log) {
   using Code = Replicas::Code;
-  using Kind = TableGoal::Kind;
   const TablePosition& position = table.position;
-  if (goal.kind != Kind::kOffset && !log.leads) return ToStatus(KafkaError::kNotLeaderOrFollower, position.partition);
-
-  if (goal.kind == Kind::kLogEnd && goal.end && goal.found_in != log.leader_epoch)
-    return ToStatus(KafkaError::kNotLeaderOrFollower, position.partition, "its leader epoch has ended");
-  if (goal.kind != Kind::kOffset && goal.found_in != log.leader_epoch) {
-    goal.end.reset();
-    if (goal.kind == Kind::kLogEnd) goal.end = log.end;
-    if (goal.kind == Kind::kConfirmed && log.knows_end) goal.end = std::max(log.high_watermark, log.confirmed_alone);
-    if (goal.end) goal.found_in = log.leader_epoch;
-  }
+  if (log.RefusesTable()) return TableIsRefused(position.partition);
 
   const Replicas::Status& status = table.status;
   const bool is_current =
       table.checked_in == log.leader_epoch && log.topic_id == position.topic_id && FindBreak(position, log) == nullptr;
-  if (status.ok() && is_current && goal.end && position.next >= *goal.end) return status;
+  if (status.ok() && is_current) return position.next;
 
   const bool lacks_records = status.code == Code::kOutOfRange && log.start > Offset{0};
   const bool was_removed = status.code == Code::kNotFound && log.leader_epoch < LeaderEpoch{0};
@@ -61,10 +55,13 @@ Replicas::Status ExplainTimeout(const TableGoal& goal, const TableState& table) 
     return MakeStatus(Replicas::Code::kTimeout, KafkaError::kRequestTimedOut, table.status.message);
 
   std::string why = "its log does not respond, or has no role";
-  if (goal.end && table.position.next < *goal.end)
-    why = absl::StrCat("it is at offset ", table.position.next.value, " of ", goal.end->value);
-  else if (!goal.end && goal.kind == TableGoal::Kind::kConfirmed)
-    why = "this new leader does not know all confirmed records until min.insync.replicas are in sync";
+  if (!goal) {
+    why =
+        "this broker cannot prove that it still leads: an in-sync follower does not fetch from it, or the ISR is "
+        "below min.insync.replicas";
+  } else if (table.position.next < *goal) {
+    why = absl::StrCat("it is at offset ", table.position.next.value, " of ", goal->value);
+  }
   return TableError(table.position.partition, Replicas::Code::kTimeout, KafkaError::kRequestTimedOut, why);
 }
 

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -61,12 +62,13 @@ class Cluster final : public View {
   struct NewTopic {
     std::string name;
     int32_t partitions = 1;           // 1 to 10,000
-    int16_t replication_factor = -1;  // -1: 3, or as many as there are live brokers
+    int16_t replication_factor = -1;  // -1: 3
     Settings settings = {};
     // The brokers of each partition, the preferred leader first. If there are any, they replace the two numbers.
     std::vector<std::vector<int32_t>> replicas = {};
     bool validate_only = false;
   };
+  using SettingChanges = std::map<std::string, std::optional<std::string>>;  // nullopt: back to the default
   enum class Election {
     kPreferred,  // the first replica leads, if it is alive and in sync
     // A partition without a leader gets the best live replica. A leader that has warned that no follower reaches it
@@ -104,9 +106,11 @@ class Cluster final : public View {
   // These take effect with the next change: confirm them to a client once that is stored. Status::kafka_error is the
   // code for Kafka's response. After Load, placing partitions is kUnavailable until all brokers have reported or are
   // dead.
+  // CreateTopic is kUnavailable while fewer brokers are alive than the topic gets replicas. kInvalidArgument: it would
+  // have fewer replicas than a min.insync.replicas that you have set, for the topic or for a broker.
   Status CreateTopic(const NewTopic& topic);
-  Status ConfigureTopic(const std::string& topic, const Settings& settings);  // replaces all its settings
-  Status WidenTopic(const std::string& topic, int32_t partitions);            // to that many in all
+  Status AlterTopic(const std::string& topic, const SettingChanges& changes);  // keeps the settings that are not named
+  Status WidenTopic(const std::string& topic, int32_t partitions);             // to that many in all
   // The name is free again once the live brokers with a replica have deleted it. Until then CreateTopic is
   // kUnavailable. A dead broker deletes its logs when it returns.
   Status DeleteTopic(const std::string& topic);
@@ -119,8 +123,9 @@ class Cluster final : public View {
   // Replaces all topics by the logs that these brokers have: for a store that is lost or older than the logs, and for
   // logs that your own controller has written. The brokers stop leading, and report their logs. Until all have, it is
   // kUnavailable: call it again, at least once in each session_timeout, or they resume. kRefused: see topics_from.
-  // It deletes no log. Other brokers set all their logs aside when they return, and copy them again. Until
-  // ConfigureTopic, a topic deletes and compacts nothing, and needs two in-sync replicas if it has three.
+  // It deletes no log. Other brokers set all their logs aside when they return, and copy them again. Each
+  // topic gets cleanup.policy=delete, retention.ms=-1, retention.bytes=-1 and, with three replicas, a
+  // min.insync.replicas of at least 2. These settings stay until AlterTopic names them.
   Status Adopt(const Adoption& adoption, std::vector<Adopted>& partitions);
 
   // Declares silent brokers dead, and returns all that has changed since the last call; mostly nothing. Call it after

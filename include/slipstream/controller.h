@@ -74,10 +74,6 @@ inline LastStop LastStopOf(int64_t given, int64_t found) {
 // new leader epoch begins: also if nobody has noticed that it was down. After an unclean stop the broker leads at once
 // only if it has the only replica.
 std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive, LastStop stop);
-// As above, with kUnclean if state.min_isr is above 1. Otherwise it takes the stop for clean: the last member of the
-// ISR then leads even with an empty disk, and the others truncate their logs. A controller that restarts must keep
-// the `alive` that it had, or the first broker to come back would lead.
-std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive);
 
 // By broker id: the partition's entry in Replicas::stored, taken after Become with the current state. Elections
 // compare log_end, epoch_starts and high_watermark.

@@ -126,10 +126,16 @@ class Follower final {
     std::string_view trouble = "";
   };
 
-  // Record batches as the leader sent them, in Kafka's format (magic 2).
+  // The producer's records from `first_offset` up to its next abort marker.
+  struct AbortedRange {
+    int64_t producer_id = -1, first_offset = -1;
+  };
+  // Record batches as the leader sent them, in Kafka's format (magic 2). RecordReader takes them.
   struct Records {
-    std::vector<std::byte> batches;  // whole batches; the first one may begin before the requested offset
-    int64_t next_offset = 0;         // the offset for the next Read
+    std::vector<std::byte> batches;          // whole batches; the first one may begin before the requested offset
+    int64_t next_offset = 0;                 // the offset for the next Read
+    int64_t offset = 0;                      // the requested one
+    std::vector<AbortedRange> aborted = {};  // what a reader must skip
   };
 
   // What the source knows about the copied topics besides their records.
@@ -171,7 +177,7 @@ class Follower final {
   // second at most.
   std::vector<Progress> progress() const;
 
-  // Reads whole batches of the copy, from the one that holds `offset` up to the high watermark. Reads at most
+  // Reads whole batches of the copy, from the one that holds `offset` up to the last stable offset. Reads at most
   // `bytes_max`, but always at least one batch. Returns no batches if there are no newer records yet. `records` can be
   // reused: its memory is kept. kOutOfRange: `offset` is before the log start or beyond the log end.
   Status Read(const Partition& partition, int64_t offset, size_t bytes_max, Records& records) const;

@@ -49,7 +49,7 @@ class Member final : public View {
 
   enum class Phase {
     kJoining,   // has no roles yet
-    kActive,    // keeps its roles also while no controller responds
+    kActive,    // keeps its roles also while no controller responds: see Counters::without_controller
     kLeaving,   // Leave was called
     kLeft,      // others lead all that they can: call Close
     kRefused,   // has no roles: the controller's store has gone back, or an adoption is under way

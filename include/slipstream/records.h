@@ -1,6 +1,6 @@
 // Reads the records of batches, as Follower::Read and Replicas::Read return them. In both libraries.
 //
-//   slipstream::RecordReader reader(records.batches, wanted_offset);
+//   slipstream::RecordReader reader(fetched);
 //   for (slipstream::RecordReader::Record record; reader.Next(record);) Handle(record.key, record.value);
 //   if (!reader.error().empty()) return Fail(reader.error());
 //
@@ -15,6 +15,9 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "slipstream/follower.h"
+#include "slipstream/replicas/requests.h"
 
 namespace slipstream {
 
@@ -32,12 +35,16 @@ class RecordReader final {
     std::vector<Header> headers;
   };
 
-  // Begins with the record at offset `from`, or the first one above it. `batches` must outlive the reader. Records of
-  // aborted transactions are returned like others.
-  explicit RecordReader(std::span<const std::byte> batches, int64_t from = 0);
-  // Also leaves out the records of aborted transactions. `aborted`: Fetched::aborted of the Read with read_committed
-  // that returned the batches, or other ranges with a producer_id and a first_offset.
-  template <class Ranges>
+  // These begin at the offset of the read, and leave out the records of aborted transactions. The result must outlive
+  // the reader. A read without read_committed names no aborted transactions, so their records come like others.
+  explicit RecordReader(const ReplicasRequests::Fetched& fetched)
+      : RecordReader(fetched.records.batches, fetched.offset, fetched.aborted) {}
+  explicit RecordReader(const Follower::Records& records)
+      : RecordReader(records.batches, records.offset, records.aborted) {}
+  explicit RecordReader(const BatchDelivery& delivery) : RecordReader(delivery.batches, 0) {}
+  // For batches from elsewhere, such as your own storage. Begins with the record at offset `from`, or the first one
+  // above it. `aborted`: ranges with a producer_id and a first_offset; {} if the batches have no aborted records.
+  template <class Ranges = std::span<const Follower::AbortedRange>>
   RecordReader(std::span<const std::byte> batches, int64_t from, const Ranges& aborted) : RecordReader(batches, from) {
     for (const auto& range : aborted) LeaveOut(range.producer_id, range.first_offset);
   }
@@ -52,6 +59,7 @@ class RecordReader final {
 
  private:
   class Engine;
+  RecordReader(std::span<const std::byte> batches, int64_t from);
   void LeaveOut(int64_t producer_id, int64_t first_offset);
 
   std::unique_ptr<Engine> engine_;

@@ -33,15 +33,15 @@ class Replicas final : public ReplicasOptions {
   // HOST is the property advertised.host.name, or else the host of Options::listen.
   std::string address() const;
 
-  // Appends a record batch, as a producer sends it. Writes its offsets and leader epoch into the batch, which then has
-  // the bytes of the log, unless the topic's compression.type recompresses it. A batch that an idempotent producer
-  // sends again is not appended again. A producer's batches for one partition are appended in the order of the calls.
+  // Appends a record batch, as a producer sends it. It only reads the batch, so several calls may share one. A batch
+  // that an idempotent producer sends again is not appended again, also while the first call is under way. A producer's
+  // batches for one partition are appended in the order of the calls.
   void Append(AppendRequest request, std::function<void(const Status& status, const Appended& appended)> done);
   // Short forms. The first one waits for the result. `offset`: of the first record.
-  Status Append(const Partition& partition, std::span<std::byte> batch, Acks acks, std::chrono::milliseconds timeout,
-                int64_t& offset);
-  void Append(const Partition& partition, std::span<std::byte> batch, Acks acks, std::chrono::milliseconds timeout,
-              std::function<void(const Status& status, int64_t offset)> done);
+  Status Append(const Partition& partition, std::span<const std::byte> batch, Acks acks,
+                std::chrono::milliseconds timeout, int64_t& offset);
+  void Append(const Partition& partition, std::span<const std::byte> batch, Acks acks,
+              std::chrono::milliseconds timeout, std::function<void(const Status& status, int64_t offset)> done);
   // Appends many batches, as a call of Append for each in this order would, but wakes each of the leader_threads once.
   // `done` gets a result for each request, in their order, once all have ended. One that fails stops no other.
   void AppendAll(std::vector<AppendRequest> requests, std::function<void(std::vector<AppendResult>& results)> done);
@@ -65,10 +65,10 @@ class Replicas final : public ReplicasOptions {
   // there are no newer records yet. `done` may move them out of `fetched`. A replica without a role returns the records
   // that it has, unless the request checks an epoch or id, or a state has removed it; all else is kNotLeader.
   void Read(ReadRequest request, std::function<void(const Status& status, Fetched& fetched)> done) const;
-  // Short forms, which read up to the high watermark. The first one returns what is there now.
-  Status Read(const Partition& partition, int64_t offset, size_t bytes_max, Records& records) const;
+  // Short forms, which read committed records. The first one returns what is there now, and reuses `fetched`.
+  Status Read(const Partition& partition, int64_t offset, size_t bytes_max, Fetched& fetched) const;
   void Read(const Partition& partition, int64_t offset, size_t bytes_min, size_t bytes_max,
-            std::chrono::milliseconds wait, std::function<void(const Status& status, Records& records)> done) const;
+            std::chrono::milliseconds wait, std::function<void(const Status& status, Fetched& fetched)> done) const;
   // Reads many partitions. Waits until they have `limits.bytes_min` together, or one of them fails, diverges or has
   // more in its next segment; the requests' own `bytes_min` and `wait` are ignored. `done` gets a result for each
   // request, in their order. They share `limits.bytes_max` in that order too. Only the first batch of the whole call
@@ -88,13 +88,12 @@ class Replicas final : public ReplicasOptions {
   // Responds to OffsetForLeaderEpoch, on the leader: finds where `epoch` ends. `leader_epoch`: as in a request.
   Status FindEpochEnd(const Partition& partition, int32_t epoch, int32_t leader_epoch, EpochEnd& end) const;
 
-  // Deletes the records below `offset`, on the leader; -1: below the high watermark. Stores the new log start, and
-  // waits up to 2 seconds until the ISR has stored it. Succeeds after that time too; the next leader may then have the
-  // records. If a full disk cannot store the start, it frees the files and fails: call it again.
+  // Deletes the records below `offset`, on the leader; -1: below the high watermark. Succeeds once an ISR of at least
+  // min.insync.replicas has stored the new log start, so that no election brings the records back. After an error they
+  // may come back: call it again. If a full disk cannot store the start, it frees the files and fails. Waits 30
+  // seconds.
   Status DeleteRecords(const Partition& partition, int64_t offset);
-  // As DeleteRecords, but succeeds only once an ISR of at least min.insync.replicas has stored the new log start. After
-  // kTimeout or kNotLeader the records may come back: call it again. `low_watermark`: for Kafka's response; -1:
-  // unknown.
+  // Does the same for Kafka's request, with its timeout. `low_watermark`: for the response; -1: unknown.
   Status DeleteRecordsConfirmed(const Partition& partition, int64_t offset, std::chrono::milliseconds timeout,
                                 int64_t& low_watermark);
 
@@ -145,7 +144,7 @@ class Replicas final : public ReplicasOptions {
   // else kStale, with FENCED_LEADER_EPOCH. A state whose log cannot be created fails, but takes effect once it can.
   Status Become(const State& state);
   // As Become, for many partitions at once. Returns a status for each; one that fails does not stop the others.
-  std::vector<Status> BecomeAll(const std::vector<State>& states);
+  [[nodiscard]] std::vector<Status> BecomeAll(const std::vector<State>& states);
   // Neither leads nor follows the partition any more, but keeps its log.
   Status Stop(const Partition& partition);
   // Stops, and deletes the log, whatever its topic id and epochs are. Unless a state has taken the replica from this

@@ -1,7 +1,8 @@
 // Slipstream for C99, and for every language that can call C. Link with `pkg-config --libs slipstream`.
 // docs/develop/c-interface.md has more. These rules hold for all parts:
 //
-// - A function that can fail returns a slipstream_code, and describes it in `error` unless that is NULL. On failure a
+// - A function that can fail returns a slipstream_code (SLIPSTREAM_RESULT), and describes it in `error` unless that is
+// NULL. On failure a
 //   pointer that it would have returned is NULL.
 // - Fill a struct with zeros, then set `size` to its sizeof. A field that stays 0 has its default. Later releases add
 //   fields at the end. In an array the first `size` is the distance between all elements.
@@ -25,6 +26,7 @@
 #include "slipstream/c/replicas.h"    // leads and follows partitions for a broker
 #include "slipstream/c/requests.h"    // passes its clients' requests on
 #include "slipstream/c/states.h"      // the states of partitions and replicas
+#include "slipstream/c/table.h"       // the last value of each key
 #include "slipstream/c/tagged.h"      // the calls that wait, for event loops
 #include "slipstream/c/view.h"        // describes brokers, topics and partitions
 #include "slipstream/version.h"

@@ -209,6 +209,12 @@ asio::awaitable<absl::Status> HeapBackend::ShrinkFile(IoQueue& queue) {
   co_return shrunk;
 }
 
+asio::awaitable<absl::Status> HeapBackend::SyncFile(IoQueue& queue) {
+  SLIP_CHECK(log_ != nullptr && !options_.sync);
+  if (!log_->can_append()) co_return log_->Replace(LogEntries(Now()));
+  co_return co_await log_->SyncBeside(queue);
+}
+
 absl::Status HeapBackend::Reserve(uint64_t bytes) {
   SLIP_CHECK(log_ != nullptr && options_.sync);
   if (!log_->can_append()) SLIP_RETURN_IF_ERROR(log_->Replace(LogEntries(Now())));

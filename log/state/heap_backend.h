@@ -65,6 +65,8 @@ class HeapBackend final : public StateBackend {
   // Replaces the file by one without old entries, without blocking the thread. Apply may be called meanwhile, Restore
   // may not. After an error the old file is there. REQUIRES: no `sync`.
   asio::awaitable<absl::Status> ShrinkFile(IoQueue& queue);
+  // Makes all changes so far durable, without blocking the thread unless an fsync has failed. REQUIRES: no `sync`.
+  asio::awaitable<absl::Status> SyncFile(IoQueue& queue);
 
   // Reserves disk space in the file, so that changes of `bytes` in all succeed on a full disk too. Creates the file if
   // it is missing. REQUIRES: the backend is from Open, with `sync`.

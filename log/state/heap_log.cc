@@ -141,6 +141,7 @@ absl::Status HeapLog::Append(const std::string& entry, bool sync) {
     return appended;
   }
   size_ += entry.size();
+  has_unsynced_entries_ = !sync;
   if (is_being_replaced_) since_ += entry;
   return absl::OkStatus();
 }
@@ -171,6 +172,8 @@ absl::Status HeapLog::Replace(const std::string& entries) {
 
 asio::awaitable<absl::Status> HeapLog::ReplaceBeside(std::string entries, IoQueue& queue) {
   if (std::exchange(is_being_replaced_, true)) co_return absl::OkStatus();
+  co_await file_turn_.Take();
+  const TurnRelease release(file_turn_);
   entries.insert(0, kLogHead);
   std::unique_ptr<File> smaller;
   absl::Status replaced = co_await queue.DoBlocking([&]() -> absl::Status {
@@ -183,10 +186,24 @@ asio::awaitable<absl::Status> HeapLog::ReplaceBeside(std::string entries, IoQueu
   if (replaced.ok()) {
     file_ = std::move(smaller);
     size_ = reserved_end_ = entries.size() + since_.size();
+    has_unsynced_entries_ = has_unsynced_name_ = true;
   }
   since_.clear();
   is_being_replaced_ = false;
   co_return replaced;
+}
+
+asio::awaitable<absl::Status> HeapLog::SyncBeside(IoQueue& queue) {
+  co_await file_turn_.Take();
+  const TurnRelease release(file_turn_);
+  if (!can_append()) co_return absl::UnavailableError(absl::StrCat(path_.native(), " could not be synced"));
+  if (!std::exchange(has_unsynced_entries_, false)) co_return absl::OkStatus();
+
+  absl::Status synced = co_await queue.Sync(*file_);
+  const std::function<absl::Status()> sync_name = [this] { return io_.SyncDirectory(path_.parent_path()); };
+  if (synced.ok() && std::exchange(has_unsynced_name_, false)) synced = co_await queue.DoBlocking(sync_name);
+  if (!synced.ok()) file_ = nullptr;  // the system may have dropped any entry
+  co_return synced;
 }
 
 }  // namespace slipstream

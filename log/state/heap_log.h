@@ -63,9 +63,11 @@ class HeapLog {
   // Replaces the file by one with these entries and as much room, atomically. Durable on return. After an error the old
   // or the new one is there.
   absl::Status Replace(const std::string& entries);
-  // The same without blocking the thread, for a log that is never synced: a power cut may bring the old file back.
-  // Entries that are appended meanwhile stay. Does nothing if another such call is under way.
+  // The same without blocking the thread. Until the next SyncBeside, a power cut may bring the old file back. Entries
+  // that are appended meanwhile stay. Does nothing if another such call is under way.
   asio::awaitable<absl::Status> ReplaceBeside(std::string entries, IoQueue& queue);
+  // Makes all entries durable, without blocking the thread. Callers that wait share an fsync.
+  asio::awaitable<absl::Status> SyncBeside(IoQueue& queue);
 
   uint64_t size() const { return size_; }  // without the room
   // Returns how many bytes can be appended even on a full disk.
@@ -77,6 +79,8 @@ class HeapLog {
   std::unique_ptr<File> file_;  // nullptr: cannot append
   uint64_t size_ = 0;
   uint64_t reserved_end_ = 0;
+  Turn file_turn_;  // of ReplaceBeside and SyncBeside, so that synced entries never move to an unsynced file
+  bool has_unsynced_entries_ = true, has_unsynced_name_ = true;  // an earlier process may have left both
   bool is_being_replaced_ = false;
   std::string since_;  // the entries that were appended while the file is being replaced
 };

@@ -9,7 +9,7 @@ from tests.support.program_runs import ROOT, program
 
 def run_embedded_broker(work: Path, log_dirs: Sequence[Path], *steps: str, properties: str = "") -> list[str]:
     """Returns the lines that it prints. A step is a text such as "become orders 5"."""
-    built, library = work / "embedded_broker", program().resolve().with_name("libslipstream.so.1")
+    built, library = work / "embedded_broker", program().resolve().with_name("libslipstream.so.2")
     if not built.exists():
         subprocess.run(["cc", "-I", ROOT / "include", Path(__file__).with_suffix(".c"), library, f"-Wl,-rpath,{library.parent}", "-o", built],
                        check=True)

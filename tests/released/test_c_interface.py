@@ -41,7 +41,7 @@ class CInterfaceTest(ProgramTest):
 
     def build(self, source, header):
         """Returns the program, linked by the name that the released library had."""
-        built, library = self.dir / f"{source.stem}-{header.stem}", program().with_name("libslipstream.so.1")
+        built, library = self.dir / f"{source.stem}-{header.stem}", program().with_name("libslipstream.so.2")
         self.output_of("cc", "-std=c99", "-pedantic", "-Wall", "-Wextra", "-Werror", "-I", ROOT / "include", "-include", header, source,
                        library, f"-Wl,-rpath,{library.parent}", "-o", built)
         return built
@@ -75,5 +75,5 @@ class CInterfaceTest(ProgramTest):
         source = self.dir / "functions.c"  # C refuses a second declaration with another type
         source.write_text("".join(f"{declaration}\n" for declaration, _ in declared) + "int main(void) { return 0; }\n")
         self.build(source, TODAY)
-        symbols = self.output_of("nm", "--dynamic", "--defined-only", program().with_name("libslipstream.so.1"))
+        symbols = self.output_of("nm", "--dynamic", "--defined-only", program().with_name("libslipstream.so.2"))
         self.assertEqual({name for _, name in declared} - set(re.findall(r"(\w+)@@?SLIPSTREAM_1$", symbols, re.MULTILINE)), set())

@@ -1,4 +1,4 @@
-"""Packs the kinds of stored data that write_log_dirs.py does not write. libslipstream.so.1 must lie beside the program.
+"""Packs the kinds of stored data that write_log_dirs.py does not write. libslipstream.so.2 must lie beside the program.
 
     python3 -m tests.released.write_later_stores PROGRAM ARCHIVE.tar.xz        needs real Kafka (scripts/kafka install), cc and unshare
 

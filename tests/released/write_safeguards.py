@@ -1,4 +1,4 @@
-"""Packs tombstone bounds, configured topics, claims of topics and notes of damage. libslipstream.so.1 must lie beside the program.
+"""Packs tombstone bounds, configured topics, claims of topics and notes of damage. libslipstream.so.2 must lie beside the program.
 
     python3 -m tests.released.write_safeguards PROGRAM ARCHIVE.tar.xz        needs cc and unshare
 

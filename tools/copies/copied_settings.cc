@@ -47,7 +47,9 @@ struct Wish {
 // `was_given`: the target's value is from the mirror.
 Wish WishFor(const std::string& name, const DescribedSetting& source, const DescribedSetting& target, bool was_given,
              DefaultsFrom defaults_from) {
-  if (source.is_dynamic || defaults_from == DefaultsFrom::kSource) return {Wish::Kind::kSet, source.value};
+  // The default of flush.messages suits the brokers that have it: `lead` syncs each batch, which would slow Kafka down.
+  const bool copies_default = defaults_from == DefaultsFrom::kSource && name != "flush.messages";
+  if (source.is_dynamic || copies_default) return {Wish::Kind::kSet, source.value};
   const Wish inherit{target.is_own ? Wish::Kind::kInherit : Wish::Kind::kLeave, target.inherited};
   if (!DecidesAboutDeletion(name)) return inherit;
   const bool is_ours = !target.is_own || was_given;

@@ -82,16 +82,15 @@ std::vector<Cluster::Adopted> ToAdopted(const AdoptionPlan& plan) {
 View::Status Cluster::Load(const Options& options, const std::vector<Bytes>& pieces,
                            std::unique_ptr<Cluster>& cluster) {
   return WithoutExceptions([&] {
-    TopicConfig of_library;
-    of_library.log.retention_ms = std::chrono::milliseconds(-1);
     const absl::StatusOr<TopicConfig> defaults =
-        ApplyTopicSettings(ToTopicSettings(options.topic_defaults), of_library);
+        ApplyTopicSettings(ToTopicSettings(options.topic_defaults), SafeTopicDefaults());
     if (!defaults.ok()) return ToStatus(Annotate(defaults.status(), "topic_defaults"), KafkaError::kInvalidConfig);
 
     std::vector<absl::string_view> texts;
     for (const Bytes& piece : pieces) texts.push_back(AsText(piece));
-    auto core =
-        ClusterCore::Load({options.cluster_id, options.session_timeout, *defaults, options.piece_bytes_max}, texts);
+    embedded::ClusterConfig config{options.cluster_id, options.session_timeout, *defaults, options.piece_bytes_max};
+    config.has_written_min_isr = options.topic_defaults.contains("min.insync.replicas");
+    auto core = ClusterCore::Load(std::move(config), texts);
     if (!core.ok()) return ToStatus(core.status());
 
     auto engine = std::make_unique<ClusterEngine>();
@@ -115,14 +114,15 @@ View::Status Cluster::CreateTopic(const NewTopic& topic) {
   return engine_->Call([&](ClusterCore& core) {
     WantedTopic wanted{topic.name, topic.partitions, topic.replication_factor, ToTopicSettings(topic.settings)};
     for (const std::vector<int32_t>& replicas : topic.replicas) wanted.replicas.push_back(ToIds(replicas));
-    return StatusOfDecision(topic.name, core.CreateTopic(wanted, topic.validate_only));
+    const PartitionPlan plan = core.CreateTopic(wanted, topic.validate_only);
+    Status status = StatusOfDecision(topic.name, plan.error);
+    if (plan.lacks_brokers) status.code = Replicas::Code::kUnavailable;
+    return status;
   });
 }
 
-View::Status Cluster::ConfigureTopic(const std::string& topic, const Settings& settings) {
-  return engine_->Call([&](ClusterCore& core) {
-    return StatusOfDecision(topic, core.ConfigureTopic(topic, ToTopicSettings(settings)));
-  });
+View::Status Cluster::AlterTopic(const std::string& topic, const SettingChanges& changes) {
+  return engine_->Call([&](ClusterCore& core) { return StatusOfDecision(topic, core.AlterTopic(topic, changes)); });
 }
 
 View::Status Cluster::WidenTopic(const std::string& topic, int32_t partitions) {

@@ -59,7 +59,8 @@ Replicas::Status MemberEngine::Open(const Member::Options& options) {
       .heartbeat_interval = std::min(options.heartbeat_interval, kMemberWaitMax),
       .log_dirs = engine().first().log_dir_ids(),
       .adoption = seen_->adoption(),
-      .has_unknown_logs = seen_->is_blank()};
+      .has_unknown_logs = seen_->is_blank(),
+      .has_written_min_isr = engine().has_written_min_isr()};
   if (const absl::Status checked = CheckProfile(config.profile); !checked.ok()) return ToStatus(checked);
 
   const auto has_successor = [this](const TopicPartition& partition) {
@@ -188,6 +189,25 @@ void MemberEngine::Warn(const std::string& text) {
     engine().Notice({.severity = NoticeSeverity::kWarning, .text = text});
 }
 
+// Otherwise everything would look healthy: the roles stay, and so does the ISR.
+void MemberEngine::WatchController() {
+  using enum embedded::MemberPhase;
+  const bool expects_replies = core_->phase() == kJoining || core_->phase() == kActive || core_->phase() == kLeaving;
+  const bool is_silent = SteadyClock::now() - std::max(replied_at_, opened_at_) > core_->session_timeout();
+  const bool is_without = expects_replies && is_silent;
+  if (std::exchange(is_without_controller_, is_without) == is_without) return;
+
+  engine().SetWithoutController(is_without);
+  if (is_without) {
+    engine().Notice({.severity = NoticeSeverity::kWarning,
+                     .text = absl::StrCat("no controller has replied for ", core_->session_timeout().count(),
+                                          " ms, so no leader is replaced and no ISR changes. Writes stop if a "
+                                          "follower fails: check the controller, its store and the transport")});
+  } else if (expects_replies) {
+    engine().Notice({.text = "a controller replies again"});
+  }
+}
+
 void MemberEngine::ReportNow() {
   const std::lock_guard guard(mutex);
   is_report_wanted_ = true;
@@ -261,6 +281,7 @@ void MemberEngine::DriveReplicas() {
     if (has_ended_) return;
     if (SteadyClock::now() >= retry_at) {
       core_->RetryFailedWork();
+      WatchController();
       retry_at = SteadyClock::now() + kMemberRetryInterval;
     }
     const embedded::MemberWork work = core_->TakeWork();

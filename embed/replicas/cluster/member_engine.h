@@ -52,6 +52,7 @@ class MemberEngine final : public ViewSource {
   void End(absl::string_view why);  // so that the controller declares this broker dead
   bool IsInCallback();
   void Warn(const std::string& text);  // unless it was said in the last minute
+  void WatchController();              // REQUIRES: the mutex is held
 
   void SendReports();
   void SendReport();
@@ -80,6 +81,8 @@ class MemberEngine final : public ViewSource {
   StateVersion to_store_;
   std::map<std::string, SteadyClock::time_point> warned_;
   SteadyClock::time_point replied_at_;  // of the last reply with states
+  const SteadyClock::time_point opened_at_ = SteadyClock::now();
+  bool is_without_controller_ = false;
   bool is_report_wanted_ = false;
   bool is_report_posted_ = false;  // to the embedder's event loop
   bool has_ended_ = false;

@@ -34,7 +34,8 @@ View::Partition DescribeEntry(const TopicPartition& name, const embedded::Partit
                      .partition_epoch = led.partition_epoch,
                      .min_isr = MinIsrOn(embedded::Find(image.brokers, led.leader), topic),
                      .eligible = FromIds(led.eligible),
-                     .last_eligible = FromIds(led.last_eligible)};
+                     .last_eligible = FromIds(led.last_eligible),
+                     .earlier_replicas = entry.reassignment.EarlierReplicas()};
   described.adding = FromIds(entry.reassignment.Adding());
   described.removing = FromIds(entry.reassignment.Removing());
 

@@ -209,12 +209,19 @@ impl Cluster {
         })
     }
 
-    /// Replaces all settings of the topic.
-    pub fn configure_topic(&self, topic: &str, settings: &Settings) -> Result<()> {
+    /// Changes the settings that it names, and keeps the others. `None` takes a setting back to its default.
+    pub fn alter_topic(&self, topic: &str, changes: &[(&str, Option<&str>)]) -> Result<()> {
         let topic = c_text(topic, "topic")?;
-        with_c_settings(settings, |all| {
-            call!(slipstream_cluster_configure_topic(self.handle, topic.as_ptr(), all.as_ptr(), all.len()))
-        })
+        let texts = changes.iter().map(|&(name, value)| {
+            Ok((c_text(name, "a setting's name")?, value.map(|value| c_text(value, "a setting's value")).transpose()?))
+        });
+        let texts = texts.collect::<Result<Vec<_>>>()?;
+        let all = texts.iter().map(|(name, value)| sys::slipstream_setting {
+            name: name.as_ptr(),
+            value: value.as_ref().map_or(std::ptr::null(), |value| value.as_ptr()),
+        });
+        let all: Vec<_> = all.collect();
+        call!(slipstream_cluster_alter_topic(self.handle, topic.as_ptr(), all.as_ptr(), all.len()))
     }
 
     /// Gives the topic that many partitions in all.

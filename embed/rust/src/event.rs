@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::os::fd::BorrowedFd;
 
 use crate::ffi::{self, Owned};
-use crate::{AbortedRange, EpochEnd, Error, Found, IsrChange, Partition, Result, State, sys};
+use crate::{AbortedRange, EpochEnd, Error, Found, IsrChange, Partition, Reader, Result, State, sys};
 
 /// Owns what its [`kind`](Self::kind) borrows. It stays valid after its handle is dropped.
 pub struct Event(pub(crate) Owned<sys::slipstream_event>);
@@ -125,6 +125,15 @@ pub struct Fetched<'a> {
     /// This broker leads, and all confirmed records lie below `high_watermark`. A new leader needs fetches of its
     /// followers to know that.
     pub knows_end: bool,
+    /// Of the request.
+    pub offset: i64,
+}
+
+impl<'a> Fetched<'a> {
+    /// Returns the records from the offset of the request on, without those of aborted transactions.
+    pub fn records(&self) -> Result<Reader<'a>> {
+        Reader::new(self.batches, self.offset, self.aborted)
+    }
 }
 
 /// Ask the coordinator whether the partition is part of the open transaction, then [answer](crate::Replicas::answer).
@@ -163,6 +172,12 @@ pub struct Delivery<'a> {
     /// Replaces the partition's last one. Store it with the batches.
     pub position: Cow<'a, str>,
     pub memory_bytes: usize,
+}
+
+impl<'a> Delivery<'a> {
+    pub fn records(&self) -> Result<Reader<'a>> {
+        Reader::new(self.batches, 0, &[])
+    }
 }
 
 impl Event {
@@ -271,6 +286,7 @@ unsafe fn fetched(fetched: &sys::slipstream_fetched) -> Fetched<'_> {
             diverging: ffi::known(fetched.diverging_end_offset)
                 .map(|end_offset| EpochEnd { leader_epoch: fetched.diverging_epoch, end_offset }),
             knows_end: fetched.knows_end != 0,
+            offset: fetched.offset,
         }
     }
 }

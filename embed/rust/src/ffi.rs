@@ -60,7 +60,7 @@ pub(crate) unsafe fn result_of(code: i32, error: &MaybeUninit<sys::slipstream_er
 
 /// Lets a program fail to link or load with an older library, whose structs are shorter than those of `sys`.
 pub(crate) fn require_this_release() {
-    std::hint::black_box(sys::slipstream_member_open as *const ());
+    std::hint::black_box(sys::slipstream_table_open as *const ());
 }
 
 /// Something that the library has allocated, and `slipstream_free` ends.

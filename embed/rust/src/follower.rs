@@ -253,7 +253,8 @@ impl Follower {
         call!(slipstream_follower_wait_until_caught_up(self.handle, timeout.map_or(-1, ffi::millis)))
     }
 
-    /// Reads the log dirs from the batch that holds `offset` on: at most `bytes_max`, but at least one batch if there is one.
+    /// Reads the log dirs from the batch that holds `offset` up to the last stable offset: at most `bytes_max`, but at
+    /// least one batch if there is one.
     pub fn read(&self, partition: &Partition, offset: i64, bytes_max: usize) -> Result<Batches> {
         Owned::new(|read| call!(slipstream_follower_read(self.handle, &partition.0, offset, bytes_max, read)))
             .map(Batches)

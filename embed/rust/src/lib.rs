@@ -1,6 +1,7 @@
 //! Kafka replication for a broker: a safe layer over Slipstream's C interface.
 //!
 //! A [`Cluster`] decides who leads. Each broker runs a [`Member`] of it, whose [`Replicas`] lead and follow partitions.
+//! A [`Table`] has the last value of each key of a partition.
 //! [`controller`] has single decisions, for a controller of your own. A [`Follower`] copies topics of a Kafka cluster.
 //! The C headers say what the functions of the same names promise.
 //!
@@ -74,6 +75,7 @@ mod states;
 mod stream;
 #[rustfmt::skip]
 pub mod sys;
+mod table;
 mod tagged;
 mod view;
 
@@ -92,6 +94,7 @@ pub use requests::{
 pub use states::{Counters, IsrChange, Partition, Replica, Role, State, Stored, TopicId};
 #[cfg(feature = "tokio")]
 pub use stream::Events;
+pub use table::{Entry, KeyRange, Table, TableOptions, TableProgress};
 pub use tagged::Found;
 pub use view::{BrokerInfo, MESSAGE_BYTES_MAX, PartitionInfo, Settings, TopicInfo, View};
 

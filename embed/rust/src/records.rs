@@ -94,6 +94,12 @@ impl Batches {
     pub fn next_offset(&self) -> i64 {
         self.0.next_offset
     }
+
+    /// Returns the records from the offset of the read on, without those of aborted transactions.
+    pub fn records(&self) -> Result<Reader<'_>> {
+        // SAFETY: the ranges live as long as the allocation.
+        Reader::new(self, self.0.offset, unsafe { ffi::slice(self.0.aborted, self.0.aborted_count as usize) })
+    }
 }
 
 impl Deref for Batches {
@@ -118,8 +124,8 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Begins with the record at offset `from`, or the first one above it. Leaves out the records of `aborted`: pass
-    /// [`Fetched::aborted`](crate::Fetched::aborted) of a read with `read_committed`, or nothing.
+    /// For batches from elsewhere, such as your own storage: the result of a read has `records()`. Begins with the record
+    /// at offset `from`, or the first one above it, and leaves out the records of `aborted`.
     pub fn new(batches: &'a [u8], from: i64, aborted: &[AbortedRange]) -> Result<Self> {
         let reader = Owned::new(|reader| {
             call!(slipstream_reader_new_committed(

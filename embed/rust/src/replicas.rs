@@ -13,9 +13,9 @@ pub struct ReplicasOptions {
     pub broker_id: i32,
     pub cluster_id: String,
     pub log_dirs: Vec<PathBuf>,
-    /// "HOST:PORT" where followers fetch; port 0: any free one.
+    /// "HOST:PORT" where followers fetch; port 0: any free one. Beyond loopback it needs `security.protocol`.
     pub listen: String,
-    /// The text of a properties file: "min.insync.replicas=2\n".
+    /// The text of a properties file: "security.protocol=SSL\n...".
     pub properties: String,
     /// 0 means 1.
     pub leader_threads: i32,

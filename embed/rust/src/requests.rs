@@ -15,11 +15,11 @@ pub type Producer = sys::slipstream_producer;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Acks {
-    /// The batch is in this log.
-    Leader,
-    /// All in-sync replicas have it. That may be this broker alone, unless `min.insync.replicas` is 2 or more.
+    /// All in-sync replicas have the batch. By default these are at least two, and it is on their disks.
     #[default]
     All,
+    /// It is in this log. An election may lose it.
+    Leader,
 }
 
 /// Produce.
@@ -29,7 +29,7 @@ pub struct AppendRequest<'a> {
     pub topic_id: Option<TopicId>,
     pub leader_epoch: Option<i32>,
     pub acks: Acks,
-    /// Also wait for an fsync of the leader's log.
+    /// Wait for an fsync of the leader's log, whatever `flush.messages` says.
     pub flush: bool,
     pub timeout: Duration,
     /// For a batch of a transaction.
@@ -87,6 +87,7 @@ pub struct ReadRequest {
     pub bytes_max: u32,
     /// For `bytes_min`.
     pub wait: Duration,
+    /// False: also aborted records, and those of open transactions.
     pub read_committed: bool,
     pub last_fetched_epoch: Option<i32>,
     pub leader_only: bool,
@@ -94,7 +95,7 @@ pub struct ReadRequest {
 }
 
 impl ReadRequest {
-    /// Reads what is there now, up to 1 MiB.
+    /// Reads the committed records that are there now, up to 1 MiB.
     pub fn new(partition: Partition, offset: i64) -> Self {
         Self {
             partition,
@@ -104,7 +105,7 @@ impl ReadRequest {
             bytes_min: 1,
             bytes_max: 1 << 20,
             wait: Duration::ZERO,
-            read_committed: false,
+            read_committed: true,
             last_fetched_epoch: None,
             leader_only: false,
             as_region: false,
@@ -115,7 +116,7 @@ impl ReadRequest {
         sys::slipstream_read_request {
             flags: sys::SLIPSTREAM_CHECK_LEADER_EPOCH
                 | sys::SLIPSTREAM_CHECK_LAST_EPOCH
-                | flag_if(self.read_committed, sys::SLIPSTREAM_READ_COMMITTED)
+                | flag_if(!self.read_committed, sys::SLIPSTREAM_READ_UNCOMMITTED)
                 | flag_if(self.leader_only, sys::SLIPSTREAM_LEADER_ONLY)
                 | flag_if(self.as_region, sys::SLIPSTREAM_AS_REGION),
             tag,
@@ -161,14 +162,21 @@ pub struct Marker {
 }
 
 /// ListOffsets.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub struct OffsetRequest {
     pub partition: Partition,
     pub topic_id: Option<TopicId>,
     pub leader_epoch: Option<i32>,
     /// Milliseconds since 1970, or one of the constants.
     pub timestamp: i64,
+    /// The log ends at the last stable offset. False: at the high watermark.
     pub read_committed: bool,
+}
+
+impl Default for OffsetRequest {
+    fn default() -> Self {
+        Self { partition: Partition::default(), topic_id: None, leader_epoch: None, timestamp: 0, read_committed: true }
+    }
 }
 
 impl OffsetRequest {
@@ -178,7 +186,7 @@ impl OffsetRequest {
 
     pub(crate) fn to_c(self) -> sys::slipstream_offset_request {
         sys::slipstream_offset_request {
-            flags: sys::SLIPSTREAM_CHECK_LEADER_EPOCH | flag_if(self.read_committed, sys::SLIPSTREAM_READ_COMMITTED),
+            flags: sys::SLIPSTREAM_CHECK_LEADER_EPOCH | flag_if(!self.read_committed, sys::SLIPSTREAM_READ_UNCOMMITTED),
             partition: self.partition.0,
             topic_id: self.topic_id.unwrap_or_default(),
             leader_epoch: self.leader_epoch.unwrap_or(-1),

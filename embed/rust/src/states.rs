@@ -105,6 +105,8 @@ pub struct State {
     pub min_isr: i32,
     pub eligible: Vec<i32>,
     pub last_eligible: Vec<i32>,
+    /// While a reassignment adds replicas: how many there were; else 0. It must be stored too.
+    pub earlier_replicas: i32,
 }
 
 impl State {
@@ -120,6 +122,7 @@ impl State {
             min_isr: self.min_isr,
             eligible: ids_to_c(&self.eligible)?,
             last_eligible: ids_to_c(&self.last_eligible)?,
+            earlier_replicas: self.earlier_replicas,
             ..Default::default()
         })
     }
@@ -140,6 +143,7 @@ impl State {
             min_isr: state.min_isr,
             eligible: ids_from_c(&state.eligible),
             last_eligible: ids_from_c(&state.last_eligible),
+            earlier_replicas: state.earlier_replicas,
         }
     }
 }

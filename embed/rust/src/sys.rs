@@ -4,6 +4,8 @@
 
 use std::ffi::{c_char, c_int, c_void};
 
+pub const SLIPSTREAM_READ_UNCOMMITTED: u32 = 512;
+
 pub type slipstream_code = i32;
 
 pub const SLIPSTREAM_OK: i32 = 0;
@@ -38,12 +40,30 @@ plain!(slipstream_partition);
 
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
+pub struct slipstream_bytes {
+    pub data: *const c_void,
+    pub length: usize,
+}
+plain!(slipstream_bytes);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_aborted_range {
+    pub producer_id: i64,
+    pub first_offset: i64,
+}
+plain!(slipstream_aborted_range);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
 pub struct slipstream_batches {
     pub size: u32,
-    pub reserved: u32,
+    pub aborted_count: u32,
     pub bytes: *const u8,
     pub length: usize,
     pub next_offset: i64,
+    pub offset: i64,
+    pub aborted: *const slipstream_aborted_range,
 }
 plain!(slipstream_batches, size);
 
@@ -176,14 +196,6 @@ plain!(slipstream_appended, size);
 
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
-pub struct slipstream_aborted_range {
-    pub producer_id: i64,
-    pub first_offset: i64,
-}
-plain!(slipstream_aborted_range);
-
-#[repr(C)]
-#[derive(Clone, Copy, Debug)]
 pub struct slipstream_fetched {
     pub size: u32,
     pub descriptor: i32,
@@ -200,6 +212,7 @@ pub struct slipstream_fetched {
     pub diverging_end_offset: i64,
     pub knows_end: i32,
     pub reserved: u32,
+    pub offset: i64,
 }
 plain!(slipstream_fetched, size);
 
@@ -322,7 +335,6 @@ pub struct slipstream_follower {
 }
 
 pub const SLIPSTREAM_DELIVER: u32 = 1;
-pub const SLIPSTREAM_READ_UNCOMMITTED: u32 = 2;
 
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
@@ -427,14 +439,6 @@ pub const SLIPSTREAM_PHASE_REPLACED: i32 = 5;
 
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
-pub struct slipstream_bytes {
-    pub data: *const c_void,
-    pub length: usize,
-}
-plain!(slipstream_bytes);
-
-#[repr(C)]
-#[derive(Clone, Copy, Debug)]
 pub struct slipstream_header {
     pub key: slipstream_bytes,
     pub value: slipstream_bytes,
@@ -507,7 +511,6 @@ pub const SLIPSTREAM_CHECK_LEADER_EPOCH: u32 = 1;
 pub const SLIPSTREAM_ACKS_LEADER: u32 = 2;
 pub const SLIPSTREAM_FLUSH: u32 = 4;
 pub const SLIPSTREAM_BORROW: u32 = 8;
-pub const SLIPSTREAM_READ_COMMITTED: u32 = 16;
 pub const SLIPSTREAM_CHECK_LAST_EPOCH: u32 = 32;
 pub const SLIPSTREAM_LEADER_ONLY: u32 = 64;
 pub const SLIPSTREAM_AS_REGION: u32 = 128;
@@ -652,6 +655,7 @@ pub struct slipstream_state {
     pub min_isr: i32,
     pub eligible: slipstream_ids,
     pub last_eligible: slipstream_ids,
+    pub earlier_replicas: i32,
 }
 plain!(slipstream_state, size);
 
@@ -751,8 +755,65 @@ pub struct slipstream_counters {
     pub follower_lag_max: u64,
     pub waiting_appends: u64,
     pub waiting_reads: u64,
+    pub controller_outages: u64,
+    pub without_controller: u64,
 }
 plain!(slipstream_counters, size);
+
+#[repr(C)]
+pub struct slipstream_table {
+    _opaque: [u8; 0],
+}
+
+pub const SLIPSTREAM_ON_ROCKSDB: u32 = 1;
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_table_options {
+    pub size: u32,
+    pub flags: u32,
+    pub partition: slipstream_partition,
+    pub directory: *const c_char,
+    pub cache_bytes: usize,
+}
+plain!(slipstream_table_options, size);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_key_range {
+    pub size: u32,
+    pub limit: u32,
+    pub prefix: slipstream_bytes,
+    pub start: slipstream_bytes,
+}
+plain!(slipstream_key_range, size);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_entry {
+    pub key: slipstream_bytes,
+    pub value: slipstream_bytes,
+}
+plain!(slipstream_entry);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_entry_list {
+    pub count: usize,
+    pub items: *const *const slipstream_entry,
+}
+plain!(slipstream_entry_list);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_table_progress {
+    pub size: u32,
+    pub code: slipstream_code,
+    pub next_offset: i64,
+    pub records: u64,
+    pub rebuilds: u64,
+}
+plain!(slipstream_table_progress, size);
 
 pub const SLIPSTREAM_MESSAGE_BYTES_MAX: usize = 268435456;
 
@@ -807,6 +868,7 @@ pub struct slipstream_partition_info {
     pub adding: slipstream_ids,
     pub removing: slipstream_ids,
     pub state: *const slipstream_state,
+    pub unfit: slipstream_ids,
 }
 plain!(slipstream_partition_info, size);
 
@@ -838,7 +900,7 @@ unsafe extern "C" {
     pub fn slipstream_cluster_take_notices(cluster: *mut slipstream_cluster, list: *mut *mut slipstream_text_list, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_is_applied(cluster: *mut slipstream_cluster, version: i64, is_applied: *mut bool, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_create_topic(cluster: *mut slipstream_cluster, topic: *const slipstream_new_topic, error: *mut slipstream_error) -> slipstream_code;
-    pub fn slipstream_cluster_configure_topic(cluster: *mut slipstream_cluster, topic: *const c_char, settings: *const slipstream_setting, setting_count: usize, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_cluster_alter_topic(cluster: *mut slipstream_cluster, topic: *const c_char, settings: *const slipstream_setting, setting_count: usize, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_widen_topic(cluster: *mut slipstream_cluster, topic: *const c_char, partitions: i32, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_delete_topic(cluster: *mut slipstream_cluster, topic: *const c_char, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_reassign(cluster: *mut slipstream_cluster, partition: *const slipstream_partition, replicas: *const slipstream_ids, throttle: i64, error: *mut slipstream_error) -> slipstream_code;
@@ -881,7 +943,8 @@ unsafe extern "C" {
     pub fn slipstream_member_leave(member: *mut slipstream_replicas, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_batch_make(records: *const slipstream_record, count: usize, batch: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_batch_make_for(producer: *const slipstream_batch_producer, records: *const slipstream_record, count: usize, batch: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
-    pub fn slipstream_reader_new(batches: *const c_void, length: usize, from: i64, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_reader_of_event(event: *const slipstream_event, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_reader_of_batches(batches: *const slipstream_batches, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_reader_new_committed(batches: *const c_void, length: usize, from: i64, aborted: *const slipstream_aborted_range, aborted_count: usize, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_reader_next(reader: *mut slipstream_reader, record: *mut *const slipstream_record, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_open(options: *const slipstream_replicas_options, replicas: *mut *mut slipstream_replicas, error: *mut slipstream_error) -> slipstream_code;
@@ -919,6 +982,18 @@ unsafe extern "C" {
     pub fn slipstream_replicas_delete_records(replicas: *mut slipstream_replicas, partition: *const slipstream_partition, offset: i64, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_delete_records_confirmed(replicas: *mut slipstream_replicas, partition: *const slipstream_partition, offset: i64, timeout_ms: i32, low_watermark: *mut i64, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_producers(replicas: *mut slipstream_replicas, partition: *const slipstream_partition, list: *mut *mut slipstream_producer_list, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_open(replicas: *mut slipstream_replicas, options: *const slipstream_table_options, table: *mut *mut slipstream_table, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_close(table: *mut slipstream_table, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_free(table: *mut slipstream_table);
+    pub fn slipstream_table_get(table: *mut slipstream_table, key: *const c_char, key_length: usize, timeout_ms: i32, value: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_scan(table: *mut slipstream_table, range: *const slipstream_key_range, timeout_ms: i32, entries: *mut *mut slipstream_entry_list, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_peek(table: *mut slipstream_table, key: *const c_char, key_length: usize, value: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_peek_scan(table: *mut slipstream_table, range: *const slipstream_key_range, entries: *mut *mut slipstream_entry_list, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_wait_for(table: *mut slipstream_table, offset: i64, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_barrier(table: *mut slipstream_table, timeout_ms: i32, leader_epoch: *mut i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_begin_wait_for(table: *mut slipstream_table, tag: u64, offset: i64, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_begin_barrier(table: *mut slipstream_table, tag: u64, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_table_describe(table: *mut slipstream_table, progress: *mut slipstream_table_progress, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_begin_set_broker(replicas: *mut slipstream_replicas, tag: u64, broker_id: i32, address: *const c_char, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_begin_set_own_epoch(replicas: *mut slipstream_replicas, tag: u64, epoch: i64, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_begin_set_broker_epoch(replicas: *mut slipstream_replicas, tag: u64, broker_id: i32, epoch: i64, error: *mut slipstream_error) -> slipstream_code;
@@ -951,7 +1026,9 @@ unsafe extern "C" {
 
 layout!(slipstream_error, 1024, code 0, kafka_error 4, message 8);
 layout!(slipstream_partition, 256, topic 0, index 252);
-layout!(slipstream_batches, 32, size 0, reserved 4, bytes 8, length 16, next_offset 24);
+layout!(slipstream_bytes, 16, data 0, length 8);
+layout!(slipstream_aborted_range, 16, producer_id 0, first_offset 8);
+layout!(slipstream_batches, 48, size 0, aborted_count 4, bytes 8, length 16, next_offset 24, offset 32, aborted 40);
 layout!(slipstream_cluster_options, 40, size 0, session_timeout_ms 4, cluster_id 8, topic_defaults 16, topic_default_count 24, piece_bytes_max 32);
 layout!(slipstream_piece, 40, size 0, reserved 4, number 8, keep_from 16, bytes 24);
 layout!(slipstream_piece_list, 16, count 0, items 8);
@@ -963,8 +1040,7 @@ layout!(slipstream_adoption, 40, size 0, flags 4, brokers 8, broker_count 16, to
 layout!(slipstream_adopted, 552, size 0, most_complete 4, log_end 8, partition 16, topic_id 272, replicas 288, set_aside 420);
 layout!(slipstream_adopted_list, 16, count 0, items 8);
 layout!(slipstream_appended, 40, size 0, invalid_record_count 4, invalid_records 8, offset 16, log_append_time 24, log_start 32);
-layout!(slipstream_aborted_range, 16, producer_id 0, first_offset 8);
-layout!(slipstream_fetched, 96, size 0, descriptor 4, position 8, batches 16, length 24, next_offset 32, log_start 40, high_watermark 48, last_stable_offset 56, aborted 64, aborted_count 72, diverging_epoch 76, diverging_end_offset 80, knows_end 88, reserved 92);
+layout!(slipstream_fetched, 104, size 0, descriptor 4, position 8, batches 16, length 24, next_offset 32, log_start 40, high_watermark 48, last_stable_offset 56, aborted 64, aborted_count 72, diverging_epoch 76, diverging_end_offset 80, knows_end 88, reserved 92, offset 96);
 layout!(slipstream_transaction_check, 296, size 0, add 4, id 8, partition 16, transactional_id 272, producer_id 280, producer_epoch 288, reserved 292);
 layout!(slipstream_offsets, 16, from 0, to 8);
 layout!(slipstream_notice, 32, size 0, severity 4, about 8, leader 12, offsets 16, trouble 24);
@@ -977,7 +1053,6 @@ layout!(slipstream_source_topic, 40, size 0, partitions 4, name 8, topic_id 16, 
 layout!(slipstream_group_offset, 288, size 0, metadata_length 4, group 8, metadata 16, partition 24, offset 280);
 layout!(slipstream_source, 48, size 0, reserved 4, cluster_id 8, topics 16, topic_count 24, offsets 32, offset_count 40);
 layout!(slipstream_member_options, 24, size 0, heartbeat_interval_ms 4, client_address 8, rack 16);
-layout!(slipstream_bytes, 16, data 0, length 8);
 layout!(slipstream_header, 32, key 0, value 16);
 layout!(slipstream_record, 64, size 0, header_count 4, headers 8, offset 16, timestamp 24, key 32, value 48);
 layout!(slipstream_batch_producer, 24, size 0, flags 4, producer_id 8, producer_epoch 16, first_sequence 20);
@@ -993,17 +1068,22 @@ layout!(slipstream_listed_offset, 24, size 0, leader_epoch 4, offset 8, timestam
 layout!(slipstream_producer, 40, size 0, producer_epoch 4, last_sequence 8, coordinator_epoch 12, producer_id 16, last_timestamp 24, transaction_start 32);
 layout!(slipstream_producer_list, 16, count 0, items 8);
 layout!(slipstream_ids, 132, count 0, ids 4);
-layout!(slipstream_state, 820, size 0, partition 4, topic_id 260, leader 276, leader_epoch 280, partition_epoch 284, replicas 288, isr 420, min_isr 552, eligible 556, last_eligible 688);
+layout!(slipstream_state, 824, size 0, partition 4, topic_id 260, leader 276, leader_epoch 280, partition_epoch 284, replicas 288, isr 420, min_isr 552, eligible 556, last_eligible 688, earlier_replicas 820);
 layout!(slipstream_isr_change, 672, size 0, partition 4, leader_epoch 260, partition_epoch 264, isr 268, broker_epochs 400, topic_id 656);
 layout!(slipstream_replica, 304, size 0, role 4, state 8, log_start 16, log_end 24, high_watermark 32, follower_ends 40, trouble 296);
 layout!(slipstream_replica_list, 16, count 0, items 8);
 layout!(slipstream_epoch_start, 16, leader_epoch 0, offset 8);
 layout!(slipstream_stored, 336, size 0, broker_id 4, partition 8, topic_id 264, log_start 280, log_end 288, high_watermark 296, bytes 304, log_dir 312, epoch_starts 320, epoch_start_count 328, leader_epoch 332);
 layout!(slipstream_stored_list, 16, count 0, items 8);
-layout!(slipstream_counters, 152, size 0, reserved 4, appends 8, appended_bytes 16, failed_appends 24, reads 32, read_bytes 40, failed_reads 48, replication_bytes_in 56, replication_bytes_out 64, isr_shrinks 72, isr_expansions 80, leaders 88, followers 96, under_replicated 104, under_min_isr 112, failed_replicas 120, follower_lag_max 128, waiting_appends 136, waiting_reads 144);
+layout!(slipstream_counters, 168, size 0, reserved 4, appends 8, appended_bytes 16, failed_appends 24, reads 32, read_bytes 40, failed_reads 48, replication_bytes_in 56, replication_bytes_out 64, isr_shrinks 72, isr_expansions 80, leaders 88, followers 96, under_replicated 104, under_min_isr 112, failed_replicas 120, follower_lag_max 128, waiting_appends 136, waiting_reads 144, controller_outages 152, without_controller 160);
+layout!(slipstream_table_options, 280, size 0, flags 4, partition 8, directory 264, cache_bytes 272);
+layout!(slipstream_key_range, 40, size 0, limit 4, prefix 8, start 24);
+layout!(slipstream_entry, 32, key 0, value 16);
+layout!(slipstream_entry_list, 16, count 0, items 8);
+layout!(slipstream_table_progress, 32, size 0, code 4, next_offset 8, records 16, rebuilds 24);
 layout!(slipstream_setting, 16, name 0, value 8);
 layout!(slipstream_text_list, 16, count 0, items 8);
 layout!(slipstream_broker, 48, size 0, id 4, epoch 8, address 16, client_address 24, rack 32, is_alive 40, is_leaving 44);
 layout!(slipstream_broker_list, 16, count 0, items 8);
-layout!(slipstream_partition_info, 408, size 0, offline 4, adding 136, removing 268, state 400);
+layout!(slipstream_partition_info, 544, size 0, offline 4, adding 136, removing 268, state 400, unfit 408);
 layout!(slipstream_topic, 80, size 0, reserved 4, name 8, id 16, settings 32, setting_count 40, effective_settings 48, effective_setting_count 56, partitions 64, partition_count 72);

@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::ffi::{self, c_text};
 use crate::replicas::results_from_c;
 use crate::{
-    Counters, Follower, ListedOffset, OffsetRequest, Partition, Producer, Progress, Replica, Replicas, Result, Source,
-    State, Stored, TopicId, sys,
+    AbortedRange, Counters, Follower, ListedOffset, OffsetRequest, Partition, Producer, Progress, Replica, Replicas,
+    Result, Source, State, Stored, TopicId, sys,
 };
 
 /// What the blocking form of a call returns.
@@ -21,11 +21,15 @@ pub enum Found<'a> {
     Replicas(Vec<Replica>),
     Stored(Vec<Stored>),
     Counters(&'a Counters),
-    /// Of `begin_list_offset`, `begin_find_offset`, `begin_find_epoch_end` and `begin_delete_records_confirmed`.
+    /// Of `begin_list_offset`, `begin_find_offset`, `begin_find_epoch_end` and `begin_delete_records_confirmed`; and, with
+    /// only its `leader_epoch`, of a table's `begin_barrier`.
     Offset(&'a ListedOffset),
     Producers(Vec<Producer>),
+    /// Of a follower's `begin_read`. Pass `batches`, `offset` and `aborted` to [`Reader::new`](crate::Reader::new).
     Batches {
         batches: &'a [u8],
+        offset: i64,
+        aborted: &'a [AbortedRange],
         next_offset: i64,
     },
     Progress(Vec<Progress>),
@@ -51,7 +55,12 @@ impl<'a> Found<'a> {
             } else if let Some(list) = event.producer_list.as_ref() {
                 Self::Producers(ffi::convert_all(list.items, list.count, Producer::clone))
             } else if let Some(read) = event.batches.as_ref() {
-                Self::Batches { batches: ffi::slice(read.bytes, read.length), next_offset: read.next_offset }
+                Self::Batches {
+                    batches: ffi::slice(read.bytes, read.length),
+                    offset: read.offset,
+                    aborted: ffi::slice(read.aborted, read.aborted_count as usize),
+                    next_offset: read.next_offset,
+                }
             } else if let Some(list) = event.progress_list.as_ref() {
                 Self::Progress(Progress::all_from_c(list))
             } else if let Some(source) = event.source.as_ref() {

@@ -38,6 +38,8 @@ pub struct PartitionInfo {
     /// This and the next have replicas while a reassignment is under way.
     pub adding: Vec<i32>,
     pub removing: Vec<i32>,
+    /// Replicas with damage, or whose table does not serve yet.
+    pub unfit: Vec<i32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -161,5 +163,6 @@ unsafe fn partition_from_c(info: &sys::slipstream_partition_info) -> PartitionIn
         offline: ids_from_c(&info.offline),
         adding: ids_from_c(&info.adding),
         removing: ids_from_c(&info.removing),
+        unfit: ids_from_c(&info.unfit),
     }
 }

@@ -26,6 +26,16 @@ enum {
   SLIPSTREAM_FAILED = 11               // anything else, such as a full disk or too little memory
 };
 
+// The return type of each function that can fail. The compiler warns if the code is ignored.
+#if defined(__cplusplus) ? __cplusplus >= 201703L : __STDC_VERSION__ >= 202311L
+#define SLIPSTREAM_RESULT [[nodiscard]] slipstream_code
+#else
+#define SLIPSTREAM_RESULT __attribute__((warn_unused_result)) slipstream_code
+#endif
+
+// A flag of reads, offset requests and followers: also show aborted records, and those of open transactions.
+#define SLIPSTREAM_READ_UNCOMMITTED 0x200u
+
 // Needs no initial value.
 typedef struct slipstream_error {
   slipstream_code code;
@@ -38,18 +48,31 @@ typedef struct slipstream_partition {
   int32_t index;
 } slipstream_partition;
 
+typedef struct slipstream_bytes {
+  const void* data;  // NULL: null, which differs from no bytes
+  size_t length;
+} slipstream_bytes;
+
+// The producer's records from first_offset up to its next abort marker.
+typedef struct slipstream_aborted_range {
+  int64_t producer_id, first_offset;
+} slipstream_aborted_range;
+
 // Whole record batches in Kafka's format (magic 2).
 typedef struct slipstream_batches {
   uint32_t size;
-  uint32_t reserved;
+  uint32_t aborted_count;
   const uint8_t* bytes;
   size_t length;
-  int64_t next_offset;  // where to read on
+  int64_t next_offset;                      // where to read on
+  int64_t offset;                           // of the read; the first batch may begin below it
+  const slipstream_aborted_range* aborted;  // what a reader must skip
 } slipstream_batches;
 
 // Returns the release of the library, such as "0.1.0". <slipstream/version.h> has that of the headers.
 const char* slipstream_version(void);
-// Frees an event, a list, batches or a reader, with all that it points to. Not for handles. NULL has no effect.
+// Frees an event, a list, a value, batches or a reader, with all that it points to. Not for handles. NULL has no
+// effect.
 void slipstream_free(void* allocated);
 
 #ifdef __cplusplus

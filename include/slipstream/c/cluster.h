@@ -25,16 +25,16 @@ typedef struct slipstream_cluster_options {
 
 // Continues from all pieces in the store, in the order of their numbers; without any, begins a cluster. Call it only
 // while you hold the lock or lease that makes this process the controller.
-slipstream_code slipstream_cluster_load(const slipstream_cluster_options* options, const slipstream_bytes* pieces,
-                                        size_t piece_count, slipstream_cluster** cluster, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_load(const slipstream_cluster_options* options, const slipstream_bytes* pieces,
+                                          size_t piece_count, slipstream_cluster** cluster, slipstream_error* error);
 // NULL has no effect.
 void slipstream_cluster_free(slipstream_cluster* cluster);
-slipstream_code slipstream_cluster_view(slipstream_cluster* cluster, const slipstream_view** view,
-                                        slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_view(slipstream_cluster* cluster, const slipstream_view** view,
+                                          slipstream_error* error);
 
 // Takes a member's report. `peer`: any number that tells you where to reply, such as a connection's.
-slipstream_code slipstream_cluster_on_report(slipstream_cluster* cluster, uint64_t peer, const void* report,
-                                             size_t length, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_on_report(slipstream_cluster* cluster, uint64_t peer, const void* report,
+                                               size_t length, slipstream_error* error);
 
 // To append a piece, do this atomically and durably: check that the last number in the store is `number` - 1 (0 if it
 // is empty), and add the piece.
@@ -51,8 +51,8 @@ typedef struct slipstream_piece_list {
 } slipstream_piece_list;
 // Returns all that has changed. Call it after each group of other calls, and at least ten times in each session
 // timeout. If the store refuses a piece, or the outcome is unknown, free the cluster. `now_ms`: of a monotonic clock.
-slipstream_code slipstream_cluster_take_change(slipstream_cluster* cluster, int64_t now_ms,
-                                               slipstream_piece_list** list, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_take_change(slipstream_cluster* cluster, int64_t now_ms,
+                                                 slipstream_piece_list** list, slipstream_error* error);
 
 typedef struct slipstream_reply {
   uint32_t size;
@@ -65,15 +65,15 @@ typedef struct slipstream_reply_list {
   const slipstream_reply* const* items;
 } slipstream_reply_list;
 // Call it once those pieces are stored, also if there were none. Returns the replies to send.
-slipstream_code slipstream_cluster_on_stored(slipstream_cluster* cluster, int64_t now_ms, slipstream_reply_list** list,
-                                             slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_on_stored(slipstream_cluster* cluster, int64_t now_ms,
+                                               slipstream_reply_list** list, slipstream_error* error);
 
 // Returns the lines for the operator since the last call.
-slipstream_code slipstream_cluster_take_notices(slipstream_cluster* cluster, slipstream_text_list** list,
-                                                slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_take_notices(slipstream_cluster* cluster, slipstream_text_list** list,
+                                                  slipstream_error* error);
 // Sets `is_applied` if every live broker acts on this slipstream_view_version, or a later one.
-slipstream_code slipstream_cluster_is_applied(slipstream_cluster* cluster, int64_t version, bool* is_applied,
-                                              slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_is_applied(slipstream_cluster* cluster, int64_t version, bool* is_applied,
+                                                slipstream_error* error);
 
 // The calls below take effect with the next change: confirm them to a client once that is stored.
 
@@ -89,27 +89,28 @@ typedef struct slipstream_new_topic {
   const slipstream_ids* replicas;  // of each partition, the preferred leader first; they replace the two numbers
   size_t replicas_count;
 } slipstream_new_topic;
-slipstream_code slipstream_cluster_create_topic(slipstream_cluster* cluster, const slipstream_new_topic* topic,
-                                                slipstream_error* error);
-// Replaces all settings of the topic.
-slipstream_code slipstream_cluster_configure_topic(slipstream_cluster* cluster, const char* topic,
-                                                   const slipstream_setting* settings, size_t setting_count,
-                                                   slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_create_topic(slipstream_cluster* cluster, const slipstream_new_topic* topic,
+                                                  slipstream_error* error);
+// Changes the settings that it names, and keeps the others. A setting whose value is NULL gets its default again.
+SLIPSTREAM_RESULT slipstream_cluster_alter_topic(slipstream_cluster* cluster, const char* topic,
+                                                 const slipstream_setting* settings, size_t setting_count,
+                                                 slipstream_error* error);
 // `partitions`: how many it gets in all.
-slipstream_code slipstream_cluster_widen_topic(slipstream_cluster* cluster, const char* topic, int32_t partitions,
-                                               slipstream_error* error);
-slipstream_code slipstream_cluster_delete_topic(slipstream_cluster* cluster, const char* topic,
-                                                slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_widen_topic(slipstream_cluster* cluster, const char* topic, int32_t partitions,
+                                                 slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_delete_topic(slipstream_cluster* cluster, const char* topic,
+                                                  slipstream_error* error);
 // Gives a partition other replicas; none: cancels that. Old and new ones together must not exceed
 // SLIPSTREAM_REPLICAS_MAX. `throttle`: in bytes per second; -1: no limit.
-slipstream_code slipstream_cluster_reassign(slipstream_cluster* cluster, const slipstream_partition* partition,
-                                            const slipstream_ids* replicas, int64_t throttle, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_reassign(slipstream_cluster* cluster, const slipstream_partition* partition,
+                                              const slipstream_ids* replicas, int64_t throttle,
+                                              slipstream_error* error);
 enum {
   SLIPSTREAM_ELECT_PREFERRED = 0,  // the first replica leads, if it is alive and in sync
   SLIPSTREAM_ELECT_UNCLEAN = 1     // the best live replica replaces a missing or cut-off leader; may lose records
 };
-slipstream_code slipstream_cluster_elect(slipstream_cluster* cluster, const slipstream_partition* partition,
-                                         int32_t election, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_elect(slipstream_cluster* cluster, const slipstream_partition* partition,
+                                           int32_t election, slipstream_error* error);
 
 typedef struct slipstream_topic_from {
   const char* topic;
@@ -139,8 +140,8 @@ typedef struct slipstream_adopted_list {
 } slipstream_adopted_list;
 // Replaces all topics by the logs that the brokers have. SLIPSTREAM_UNAVAILABLE: they have not all reported yet, so
 // call it again, at least once in each session timeout.
-slipstream_code slipstream_cluster_adopt(slipstream_cluster* cluster, const slipstream_adoption* adoption,
-                                         slipstream_adopted_list** list, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_cluster_adopt(slipstream_cluster* cluster, const slipstream_adoption* adoption,
+                                           slipstream_adopted_list** list, slipstream_error* error);
 
 #ifdef __cplusplus
 }

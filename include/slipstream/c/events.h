@@ -18,10 +18,6 @@ typedef struct slipstream_appended {
   int64_t log_start;
 } slipstream_appended;
 
-// The producer's records from first_offset up to its next abort marker.
-typedef struct slipstream_aborted_range {
-  int64_t producer_id, first_offset;
-} slipstream_aborted_range;
 typedef struct slipstream_fetched {
   uint32_t size;
   // With SLIPSTREAM_AS_REGION the records are `length` bytes at `position` of this file, for sendfile or pread. They
@@ -32,14 +28,15 @@ typedef struct slipstream_fetched {
   size_t length;           // 0: there are no newer records yet
   int64_t next_offset;     // where to read on; not with SLIPSTREAM_AS_REGION
   int64_t log_start, high_watermark, last_stable_offset;
-  const slipstream_aborted_range* aborted;  // with SLIPSTREAM_READ_COMMITTED: for the client's Fetch response
+  const slipstream_aborted_range* aborted;  // what a reader must skip; none with SLIPSTREAM_READ_UNCOMMITTED
   uint32_t aborted_count;
   int32_t diverging_epoch;
   int64_t diverging_end_offset;  // 0 or more: the reader has records from there on that this log lacks
   // 1: this broker leads, and all confirmed records lie below high_watermark. A new leader needs fetches of its
-  // followers to know that. Older libraries have a `size` that ends before it.
+  // followers to know that.
   int32_t knows_end;
   uint32_t reserved;
+  int64_t offset;  // of the request
 } slipstream_fetched;
 
 // Ask the coordinator whether the partition is part of the open transaction, then call slipstream_replicas_answer.
@@ -107,7 +104,7 @@ enum {
   SLIPSTREAM_EVENT_TRANSACTION_CHECK = 6,  // check
   SLIPSTREAM_EVENT_READABLE = 7,           // partitions: their high watermark has advanced
   SLIPSTREAM_EVENT_DELIVERY = 8,           // delivery; it counts for buffer_bytes until the event is freed
-  SLIPSTREAM_EVENT_DONE = 9,               // tag, the result, and what slipstream/c/tagged.h names
+  SLIPSTREAM_EVENT_DONE = 9,               // tag, the result, and what slipstream/c/tagged.h or table.h names
   SLIPSTREAM_EVENT_REPORT = 10,            // report; only of a member, see slipstream/c/member.h
   SLIPSTREAM_EVENT_CHANGE = 11             // states; likewise
 };

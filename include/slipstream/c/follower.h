@@ -11,10 +11,8 @@ extern "C" {
 
 typedef struct slipstream_follower slipstream_follower;
 
-enum {
-  SLIPSTREAM_DELIVER = 1,          // no log dirs: batches come as SLIPSTREAM_EVENT_DELIVERY
-  SLIPSTREAM_READ_UNCOMMITTED = 2  // with DELIVER: also aborted records, markers and open transactions
-};
+// No log dirs: batches come as SLIPSTREAM_EVENT_DELIVERY. With SLIPSTREAM_READ_UNCOMMITTED they also have markers.
+enum { SLIPSTREAM_DELIVER = 1 };
 // A text that is not needed may be NULL.
 typedef struct slipstream_follower_options {
   uint32_t size;
@@ -31,31 +29,32 @@ typedef struct slipstream_follower_options {
 } slipstream_follower_options;
 
 // Returns once it has found the cluster.
-slipstream_code slipstream_follower_start(const slipstream_follower_options* options, slipstream_follower** follower,
-                                          slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_start(const slipstream_follower_options* options, slipstream_follower** follower,
+                                            slipstream_error* error);
 // Ends copying, but does not wait for that: a notice SLIPSTREAM_ABOUT_END follows.
-slipstream_code slipstream_follower_stop(slipstream_follower* follower, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_stop(slipstream_follower* follower, slipstream_error* error);
 // Stops, and closes the logs. Returns an error if a partition could not be copied. All later calls return
 // SLIPSTREAM_CLOSED; poll does so once it has returned the events that are left.
-slipstream_code slipstream_follower_close(slipstream_follower* follower, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_close(slipstream_follower* follower, slipstream_error* error);
 // Closes it if nobody did. NULL has no effect.
 void slipstream_follower_free(slipstream_follower* follower);
 
 // As slipstream_replicas_poll and slipstream_replicas_descriptor.
-slipstream_code slipstream_follower_poll(slipstream_follower* follower, slipstream_event** events, size_t capacity,
-                                         int32_t timeout_ms, size_t* count, slipstream_error* error);
-slipstream_code slipstream_follower_descriptor(slipstream_follower* follower, int* descriptor, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_poll(slipstream_follower* follower, slipstream_event** events, size_t capacity,
+                                           int32_t timeout_ms, size_t* count, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_descriptor(slipstream_follower* follower, int* descriptor,
+                                                 slipstream_error* error);
 
 // Waits until all that the leaders had at the start is in the log dirs, or in events; -1: without a limit. Deliveries
 // stop at buffer_bytes, so a thread that also polls must pass a short timeout. With SLIPSTREAM_DELIVER it also waits
 // for transactions that were open at the start, and then asks the source again.
-slipstream_code slipstream_follower_wait_until_caught_up(slipstream_follower* follower, int32_t timeout_ms,
-                                                         slipstream_error* error);
-// Reads the log dirs from the batch that holds `offset` on: at most `bytes_max`, but at least one batch if there is
-// one.
-slipstream_code slipstream_follower_read(slipstream_follower* follower, const slipstream_partition* partition,
-                                         int64_t offset, size_t bytes_max, slipstream_batches** batches,
-                                         slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_wait_until_caught_up(slipstream_follower* follower, int32_t timeout_ms,
+                                                           slipstream_error* error);
+// Reads the log dirs from the batch that holds `offset` up to the last stable offset: at most `bytes_max`, but at least
+// one batch if there is one.
+SLIPSTREAM_RESULT slipstream_follower_read(slipstream_follower* follower, const slipstream_partition* partition,
+                                           int64_t offset, size_t bytes_max, slipstream_batches** batches,
+                                           slipstream_error* error);
 
 enum {
   SLIPSTREAM_FETCHING = 0,
@@ -80,8 +79,8 @@ typedef struct slipstream_progress_list {
   size_t count;
   const slipstream_progress* const* items;
 } slipstream_progress_list;
-slipstream_code slipstream_follower_progress(slipstream_follower* follower, slipstream_progress_list** list,
-                                             slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_progress(slipstream_follower* follower, slipstream_progress_list** list,
+                                               slipstream_error* error);
 
 // What the source knows about the copied topics besides their records. Texts end with NUL.
 typedef struct slipstream_source_topic {
@@ -109,8 +108,8 @@ typedef struct slipstream_source {
   size_t offset_count;
 } slipstream_source;
 // Asks the source now, and waits for its responses. slipstream_free ends the result.
-slipstream_code slipstream_follower_describe_source(slipstream_follower* follower, slipstream_source** source,
-                                                    slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_follower_describe_source(slipstream_follower* follower, slipstream_source** source,
+                                                      slipstream_error* error);
 
 #ifdef __cplusplus
 }

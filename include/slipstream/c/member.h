@@ -25,18 +25,18 @@ typedef struct slipstream_member_options {
 } slipstream_member_options;
 
 // The other functions refuse replicas that were not opened by this one.
-slipstream_code slipstream_member_open(const slipstream_replicas_options* replicas_options,
-                                       const slipstream_member_options* options, slipstream_replicas** member,
-                                       slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_member_open(const slipstream_replicas_options* replicas_options,
+                                         const slipstream_member_options* options, slipstream_replicas** member,
+                                         slipstream_error* error);
 // The view has the last reply, and may be ahead of the roles of the replicas.
-slipstream_code slipstream_member_view(slipstream_replicas* member, const slipstream_view** view,
-                                       slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_member_view(slipstream_replicas* member, const slipstream_view** view,
+                                         slipstream_error* error);
 
 // Takes a reply of the controller, and returns at once. After an error try another controller.
-slipstream_code slipstream_member_apply(slipstream_replicas* member, const void* reply, size_t length,
-                                        slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_member_apply(slipstream_replicas* member, const void* reply, size_t length,
+                                          slipstream_error* error);
 // Asks for a report before the next heartbeat. Call it when a new connection is ready.
-slipstream_code slipstream_member_report_now(slipstream_replicas* member, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_member_report_now(slipstream_replicas* member, slipstream_error* error);
 
 enum {
   SLIPSTREAM_PHASE_JOINING = 0,  // has no roles yet
@@ -46,10 +46,10 @@ enum {
   SLIPSTREAM_PHASE_REFUSED = 4,  // the controller's store has gone back; has no roles until the right one responds
   SLIPSTREAM_PHASE_REPLACED = 5  // a newer process has its broker id; has no roles for good
 };
-slipstream_code slipstream_member_phase(slipstream_replicas* member, int32_t* phase, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_member_phase(slipstream_replicas* member, int32_t* phase, slipstream_error* error);
 // Asks the controller to let others lead, and waits for SLIPSTREAM_PHASE_LEFT; else SLIPSTREAM_TIMEOUT. Another thread
 // must poll meanwhile. An event loop passes 0, which does not wait, and looks at the phase after each change.
-slipstream_code slipstream_member_leave(slipstream_replicas* member, int32_t timeout_ms, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_member_leave(slipstream_replicas* member, int32_t timeout_ms, slipstream_error* error);
 
 #ifdef __cplusplus
 }

@@ -27,6 +27,7 @@ typedef struct slipstream_state {
   // For the controller's functions only.
   int32_t min_isr;  // 0: 1
   slipstream_ids eligible, last_eligible;
+  int32_t earlier_replicas;  // while a reassignment adds replicas: how many there were; else 0
 } slipstream_state;
 
 // A change of the ISR that a leader wants. It has no pointers either.
@@ -87,6 +88,9 @@ typedef struct slipstream_counters {
   uint64_t leaders, followers, under_replicated, under_min_isr, failed_replicas;
   uint64_t follower_lag_max;  // in offsets
   uint64_t waiting_appends, waiting_reads;
+  // Of a member. An outage begins when no controller has replied for its session timeout.
+  uint64_t controller_outages;  // since it was opened
+  uint64_t without_controller;  // 1 during an outage
 } slipstream_counters;
 
 #ifdef __cplusplus

@@ -44,6 +44,7 @@ typedef struct slipstream_partition_info {
   slipstream_ids offline;           // replicas whose broker is dead
   slipstream_ids adding, removing;  // replicas, while a reassignment is under way
   const slipstream_state* state;
+  slipstream_ids unfit;  // replicas with damage, or whose table does not serve yet
 } slipstream_partition_info;
 typedef struct slipstream_topic {
   uint32_t size;
@@ -59,18 +60,18 @@ typedef struct slipstream_topic {
 } slipstream_topic;
 
 // The version grows with each stored change; 0: nothing is known yet.
-slipstream_code slipstream_view_version(const slipstream_view* view, int64_t* version, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_view_version(const slipstream_view* view, int64_t* version, slipstream_error* error);
 // Returns all brokers that have ever registered, by id.
-slipstream_code slipstream_view_brokers(const slipstream_view* view, slipstream_broker_list** list,
-                                        slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_view_brokers(const slipstream_view* view, slipstream_broker_list** list,
+                                          slipstream_error* error);
 // Returns the names of all topics, sorted.
-slipstream_code slipstream_view_topics(const slipstream_view* view, slipstream_text_list** list,
-                                       slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_view_topics(const slipstream_view* view, slipstream_text_list** list,
+                                         slipstream_error* error);
 // Free the results of these two with slipstream_free. SLIPSTREAM_NOT_FOUND: it does not exist, or is being deleted.
-slipstream_code slipstream_view_describe_topic(const slipstream_view* view, const char* name, slipstream_topic** topic,
-                                               slipstream_error* error);
-slipstream_code slipstream_view_describe_partition(const slipstream_view* view, const slipstream_partition* partition,
-                                                   slipstream_partition_info** info, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_view_describe_topic(const slipstream_view* view, const char* name,
+                                                 slipstream_topic** topic, slipstream_error* error);
+SLIPSTREAM_RESULT slipstream_view_describe_partition(const slipstream_view* view, const slipstream_partition* partition,
+                                                     slipstream_partition_info** info, slipstream_error* error);
 
 #ifdef __cplusplus
 }

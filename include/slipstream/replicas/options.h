@@ -38,14 +38,16 @@ struct ReplicasOptions : ReplicasRequests {
     int32_t broker_id = 0;                        // of this broker, unique in the cluster
     std::string cluster_id;                       // the same for all brokers of the cluster
     std::vector<std::filesystem::path> log_dirs;  // created when absent; new partitions are spread over them
-    std::string listen;                           // "HOST:PORT" where followers fetch; port 0: any free one
-    // Settings by Kafka's names: {"min.insync.replicas", "2"}. docs/develop/embedding.md says which.
+    // "HOST:PORT" where followers fetch; port 0: any free one. Beyond loopback it needs the property security.protocol.
+    std::string listen;
+    // Settings by Kafka's names: {"segment.bytes", "104857600"}. docs/develop/embedding.md says which.
     std::map<std::string, std::string> properties;
     // Called with the changes of the ISR that are wanted now. When the controller has decided, pass its state to
     // Become. A controller that refuses a change raises partition_epoch and leaves the ISR as it is. Until Become the
     // leader counts the larger ISR, and asks again every second.
     std::function<void(const std::vector<IsrChange>&)> on_isr_changes;
-    // Called with one line about something that the user should know; may be empty.
+    // Called with one line about something that the user should know. If this and on_event are empty, warnings and
+    // errors go to stderr.
     std::function<void(const std::string&)> on_notice;
     // Both are called on a thread of their own, one after the other. They may take their time, and call everything but
     // Close and the destructor. These wait for them, so their caller must hold no lock that they take. They must not
@@ -95,6 +97,9 @@ struct ReplicasOptions : ReplicasRequests {
     uint64_t failed_replicas = 0;         // their log cannot be used, or they cannot follow their leader
     uint64_t follower_lag_max = 0;        // in offsets: of the followed replica that is furthest behind
     uint64_t waiting_appends = 0, waiting_reads = 0;
+    // Of a Member. An outage begins when no controller has replied for its session_timeout.
+    uint64_t controller_outages = 0;  // since Open
+    uint64_t without_controller = 0;  // 1 during an outage
   };
 };
 

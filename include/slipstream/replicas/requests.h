@@ -23,18 +23,17 @@ namespace slipstream {
 struct ReplicasRequests : ReplicasStates {
   // Produce.
   enum class Acks {
-    kLeader,  // return when the batch is in this log
-    // Return when all in-sync replicas have it. That may be this broker alone, since min.insync.replicas is 1 by
-    // default. Set it to 2 or more, so that the batch survives the loss of a broker's disk.
+    // Return when all in-sync replicas have the batch. By default these are at least two, and it is on their disks.
     kAll,
+    kLeader,  // return when it is in this log; an election may lose it
   };
   struct AppendRequest {
     Partition partition;
-    std::span<std::byte> batch;  // one, in Kafka's format (magic 2). Is not copied: keep it until `done` is called
+    std::span<const std::byte> batch;  // one, in Kafka's format (magic 2). Keep it unchanged until `done` is called
     Acks acks = Acks::kAll;
     std::chrono::milliseconds timeout{30'000};  // for the in-sync replicas; the TransactionCheck may take as long
     int32_t leader_epoch = -1;
-    bool flush = false;  // also wait for an fsync of the leader's log. For all replicas, set flush.messages=1 instead
+    bool flush = false;  // wait for an fsync of the leader's log, even if the topic's flush.messages asks for none
     std::string transactional_id = {};  // needed for a batch of a transaction; empty: none
     int16_t version = 11;  // of the client's Produce request. It decides on error codes, and on TransactionCheck::add
     TopicId topic_id = {};
@@ -71,7 +70,9 @@ struct ReplicasRequests : ReplicasStates {
     int64_t offset = 0;
     size_t bytes_min = 1, bytes_max = 1 << 20;  // the first batch may exceed the maximum
     std::chrono::milliseconds wait{0};          // for `bytes_min`
-    bool read_committed = false;                // read up to the last stable offset, not up to the high watermark
+    // Reads up to the last stable offset. False: up to the high watermark, and without Fetched::aborted. A broker
+    // passes its client's isolation level on.
+    bool read_committed = true;
     int32_t leader_epoch = -1;
     int32_t last_fetched_epoch = -1;  // of the reader's last batch, see Fetched::diverging; -1: it is not checked
     bool leader_only = false;         // a follower returns kNotLeader, as Fetch below version 11 demands
@@ -101,7 +102,7 @@ struct ReplicasRequests : ReplicasStates {
     std::vector<std::byte> batches;  // whole batches, as in the leader's log; the first may begin below the offset
     int64_t next_offset = 0;         // where to read on
   };
-  struct Fetched {
+  struct Fetched {         // RecordReader takes it
     Records records = {};  // with as_region it has no batches, and next_offset is the request's offset
     Region region = {};
     int64_t log_start = -1, high_watermark = -1, last_stable_offset = -1;
@@ -111,6 +112,7 @@ struct ReplicasRequests : ReplicasStates {
     // True: this broker leads, and all confirmed records lie below `high_watermark`. False on a follower, and on a new
     // leader until an ISR of min.insync.replicas has fetched from it.
     bool knows_end = false;
+    int64_t offset = 0;  // of the request
   };
   struct ReadLimits {  // of ReadAll, for all partitions together
     size_t bytes_min = 1, bytes_max = 50 << 20;
@@ -126,7 +128,7 @@ struct ReplicasRequests : ReplicasStates {
     static constexpr int64_t kLatest = -1, kEarliest = -2, kMaxTimestamp = -3;
     Partition partition;
     int64_t timestamp = kLatest;  // or milliseconds since 1970: finds the first record at or after it
-    bool read_committed = false;  // the log ends at the last stable offset, not at the high watermark
+    bool read_committed = true;   // the log ends at the last stable offset; false: at the high watermark
     int32_t leader_epoch = -1;
     TopicId topic_id = {};
   };

@@ -57,11 +57,14 @@ struct ReplicasStates {
     int32_t leader = -1;                 // its broker id; -1: none
     int32_t leader_epoch = 0, partition_epoch = 0;
 
-    // For the functions of controller.h; the controller must store them too. Become reads only min_isr: the
-    // leader uses it, with a warning, if the topic's min.insync.replicas is lower.
+    // For the functions of controller.h; the controller must store them too. Of the next three Become reads
+    // only min_isr: the leader uses it, with a warning, if the topic's min.insync.replicas is lower.
     int32_t min_isr = 1;                      // at most the min.insync.replicas of the topic on any of its brokers
     std::vector<int32_t> eligible = {};       // outside the ISR, but with all acknowledged records
     std::vector<int32_t> last_eligible = {};  // were in the ISR or eligible until they stopped uncleanly
+    // While a reassignment adds replicas: how many the partition had before. The leader needs no more in-sync replicas
+    // than that, so it takes writes while the new ones catch up. 0: min.insync.replicas is capped at `replicas`.
+    int32_t earlier_replicas = 0;
   };
 
   // A change of the ISR that a leader wants. The controller makes it if the partition has the same topic id and epochs:

@@ -29,6 +29,7 @@ struct LeaderAndIsrPartitionState {
   std::vector<BrokerId> removing_replicas;
   bool is_new = false;               // the replica has no log yet
   int8_t leader_recovery_state = 0;  // 1: recovering from an unclean election
+  int32_t earlier_replicas = 0;      // not in Kafka's request: see AssignedPartition
 
   static void Describe(auto& visitor, auto& m) {
     visitor.Field("PartitionIndex", m.partition_index);
@@ -42,6 +43,7 @@ struct LeaderAndIsrPartitionState {
     visitor.Field("RemovingReplicas", m.removing_replicas);
     visitor.Field("IsNew", m.is_new);
     visitor.Field("LeaderRecoveryState", m.leader_recovery_state);
+    visitor.Field("EarlierReplicas", m.earlier_replicas, {.tag = 0});
   }
   bool operator==(const LeaderAndIsrPartitionState&) const = default;
 };

@@ -78,7 +78,7 @@ class LibraryTest(ProgramTestCase):
                 program = self.shared / f"c-{package}"
                 self.check(0, "-std=c99", "-pedantic", "-Wall", "-Wextra", "-Werror", "-Wl,--fatal-warnings", "-o", program, self.source,
                            *flags_of(self.prefix, package), command="/cc/bin/x86_64-conda-linux-gnu-gcc", prefix=inside)
-                self.assertEqual(needed_beside_glibc(program), ["libslipstream.so.1"] if package == "slipstream" else [])
+                self.assertEqual(needed_beside_glibc(program), ["libslipstream.so.2"] if package == "slipstream" else [])
                 cas = put(root, "/etc/pki/tls/certs/ca-bundle.crt", (self.certificates / "foreign.pem").read_bytes())
                 refused = self.check(1, self.address, "orders-.*", self.new_dir(), self.tls, command=program, prefix=inside)
                 self.assertIn("certificate", refused.stderr)
@@ -115,7 +115,7 @@ class LibraryTest(ProgramTestCase):
             endforeach()""")
         output_of("cmake", "-S", project, "-B", project, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={self.prefix}")
         output_of("cmake", "--build", project)
-        for name, needed in ("c", ["libslipstream.so.1"]), ("c_static", []):
+        for name, needed in ("c", ["libslipstream.so.2"]), ("c_static", []):
             self.assertEqual(needed_beside_glibc(project / name), needed)
             self.assert_copies_and_counts(project / name)
 
@@ -134,7 +134,7 @@ class LibraryTest(ProgramTestCase):
         cargo("add", "tokio", "--features", "rt")
         program, libraries = project / "target/debug/host", str(self.prefix / "lib")
         cargo("build", PKG_CONFIG_PATH=f"{libraries}/pkgconfig")
-        self.assertIn("libslipstream.so.1", needed_beside_glibc(program))
+        self.assertIn("libslipstream.so.2", needed_beside_glibc(program))
         self.copy_with(program, prefix=("env", f"LD_LIBRARY_PATH={libraries}"))
         cargo("build", "--features", "slipstream/static", SLIPSTREAM_LIB_DIR=libraries)
         self.assertEqual(needed_beside_glibc(program), ["libgcc_s.so.1"])  # of Rust itself

@@ -124,6 +124,8 @@ absl::Status Lead::OpenMember() {
                              .stores_in_background = true};
   config.fetcher.compaction = options_.compaction;
   config.scrub_period = options_.cluster.scrub_period;
+  config.replication_factor = static_cast<int16_t>(options_.cluster.default_replication_factor);
+  config.has_written_min_isr = options_.cluster.has_written_min_isr;
   SLIP_ASSIGN_OR_RETURN(member_, ClusterBroker::Open(io_, SystemFileIo(), std::move(config), broker_->logs(),
                                                      broker_->catalog(), PrintTrouble));
   broker_->Join(*member_);

@@ -14,6 +14,8 @@
 #include "broker/record_generator.h"
 #include "broker/replica_manager.h"
 #include "broker/requests/broker_settings.h"
+#include "broker/topic_settings.h"
+#include "controller/topic_rules.h"
 #include "log/compaction/compaction_limits.h"
 #include "log/partition_log.h"
 #include "session/endpoint.h"
@@ -28,7 +30,9 @@ struct LeadClusterOptions {
   bool is_controller = false;
   std::optional<Endpoint> join;  // the controller's address; neither this nor is_controller: a cluster of one
   int32_t broker_id = -1;        // -1: not given
-  int32_t min_insync_replicas = 1;
+  int32_t default_replication_factor = kDefaultReplicationFactor;
+  int32_t min_insync_replicas = SafeTopicDefaults().min_isr;
+  bool has_written_min_isr = false;
   std::chrono::milliseconds replica_lag_time_max{30'000};
   std::chrono::milliseconds scrub_period = ReplicaManagerConfig().scrub_period;
   std::chrono::milliseconds broker_session_timeout{3'000};
@@ -46,13 +50,11 @@ struct LeadListener {
 };
 
 struct LeadOptions {
-  LeadOptions() { log.retention_ms = std::chrono::milliseconds(-1); }  // by default no record is deleted by age
-
   std::filesystem::path log_dir;
   std::vector<LeadListener> listeners = {{}};  // a member of a cluster has one
   ServerSecurity security;
   ConnectionSettings connections;
-  LogConfig log;
+  LogConfig log = SafeTopicDefaults().log;
   CompactionLimits compaction;
   int64_t quota_bytes_per_second = kUnlimitedRate;           // leader.replication.throttled.rate
   int64_t follower_quota_bytes_per_second = kUnlimitedRate;  // follower.replication.throttled.rate

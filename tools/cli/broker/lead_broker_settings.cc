@@ -28,8 +28,7 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
       flag("log.cleaner.enable", options.log.cleaner_enabled),
       number("broker.session.timeout.ms", kInt, cluster.broker_session_timeout.count()),
       number("connections.max.idle.ms", kLong, options.connections.idle_max.count()),
-      number("default.replication.factor", kInt,
-             cluster.has_several() ? ControllerServiceConfig().replication_factor : 1),
+      number("default.replication.factor", kInt, cluster.has_several() ? cluster.default_replication_factor : 1),
       number("follower.replication.throttled.rate", kLong, options.follower_quota_bytes_per_second),
       number("group.initial.rebalance.delay.ms", kInt, options.groups.initial_rebalance_delay.count()),
       number("group.max.session.timeout.ms", kInt, options.groups.session_timeout_max.count()),
@@ -42,7 +41,9 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
       number("replica.lag.time.max.ms", kLong, cluster.replica_lag_time_max.count()),
       number("socket.request.max.bytes", kInt, options.connections.request_bytes_max),
   };
-  for (const TopicSettingInfo& info : AllTopicSettings({.log = options.log, .min_isr = cluster.min_insync_replicas}))
+  // Tools that copy this setting to Kafka must not get a 2 for topics with one replica.
+  const int32_t min_isr = cluster.has_several() || cluster.has_written_min_isr ? cluster.min_insync_replicas : 1;
+  for (const TopicSettingInfo& info : AllTopicSettings({.log = options.log, .min_isr = min_isr}))
     for (const auto& [of_topic, of_broker] : kTopicDefaultNames)
       if (info.name == of_topic) settings.push_back({of_broker, info.type, info.default_value});
   return settings;
@@ -52,7 +53,9 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
 
 std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const std::vector<Endpoint>& listening) {
   std::vector<BrokerSetting> settings = SettingsWithDefaults(options);
-  const std::vector<BrokerSetting> defaults = SettingsWithDefaults(LeadOptions());
+  LeadOptions plain;
+  plain.cluster.is_controller = options.cluster.has_several();
+  const std::vector<BrokerSetting> defaults = SettingsWithDefaults(plain);
   const std::vector<SettingDescription> descriptions = DescribeLeadSettings();
   for (size_t i = 0; i < settings.size(); ++i) {
     BrokerSetting& setting = settings[i];

@@ -37,8 +37,13 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
   AddServerSecurity(table, written, options.security.sasl.session_lifetime);
   AddConnectionProperties(table, options.connections);
   LeadClusterOptions& cluster = options.cluster;
-  table.AddInt32({"min.insync.replicas", {1, 32'767}}, "in a cluster: minimum size of the ISR for writes with acks=all",
+  table.AddInt32({"min.insync.replicas", {1, 32'767}},
+                 "in a cluster: minimum size of the ISR for writes with acks=all, at most a partition's replicas",
                  cluster.min_insync_replicas);
+  table.AddInt32({"default.replication.factor", {1, 32'767}},
+                 "in a cluster: replicas of a new topic, if the client names no factor; the value of the process that "
+                 "runs with --controller applies",
+                 cluster.default_replication_factor);
   AddReplicaLagProperty(table, cluster.replica_lag_time_max);
   AddScrubProperty(table, cluster.scrub_period);
   // Brokers send a heartbeat every 500 ms.
@@ -195,7 +200,9 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
   for (const std::string& listener : SplitListeners(flags.listen)) {
     SLIP_RETURN_IF_ERROR(RefuseIgnoredLogin(listener, table.Ignored()));
     if (options.listeners.size() > 1) SLIP_RETURN_IF_ERROR(RefuseOpenListener(listener, table.Ignored()));
+    SLIP_RETURN_IF_ERROR(RefuseUnguardedListener(listener, written, table.Ignored()));
   }
+  options.cluster.has_written_min_isr = !table.PlaceOf("min.insync.replicas").empty();
   WipeSecurity(written);
   SLIP_RETURN_IF_ERROR(table.Locate(Annotate(ParseThrottledTopics(options.throttled_topics, options.broker()).status(),
                                              "leader.replication.throttled.replicas")));
@@ -218,8 +225,8 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   LeadOptions& options = flags.options;
   AddPathFlag(command, "--log-dir", options.log_dir, "directory to serve, created if missing")->required();
   AddTextFlag(command, "--listen", flags.listen,
-              "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port; "
-              "several listeners are separated by commas")
+              "IP:PORT on loopback, else PLAINTEXT://IP:PORT, SSL://..., SASL_PLAINTEXT://... or SASL_SSL://...; "
+              "port 0: any free port; several listeners are separated by commas")
       ->capture_default_str();
   AddTextFlag(command, "--advertise", flags.advertise,
               "HOST:PORT that clients connect to, one per listener (default: the --listen address; required if that is "

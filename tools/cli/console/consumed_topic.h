@@ -26,7 +26,7 @@ struct ConsumeReaderConfig {
   std::optional<int32_t> partition;    // nullopt: all
   std::optional<Offset> offset;        // where to begin; nullopt: at `start`
   Timestamp start = kLatestTimestamp;  // or kEarliestTimestamp, or a time
-  bool read_committed = false;
+  bool read_committed = true;
   bool stops_at_gap = false;   // else it resumes after records that are gone
   bool passes_damage = false;  // of a backup
   bool until_caught_up = false;

@@ -191,6 +191,32 @@ absl::Status RefuseOpenListener(const std::string& address, const std::vector<Wr
   return absl::OkStatus();
 }
 
+absl::Status RefuseUnguardedListener(const std::string& address, const WrittenSecurity& written,
+                                     const std::vector<WrittenSetting>& ignored) {
+  const SecurityConfig security = ProtocolOfAddress(address);
+  if (IsLoopback(address) || security.uses_sasl()) return absl::OkStatus();
+  const auto refuse = [&](const auto&... advice) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--listen: everybody who reaches '", address, "' could read and write all topics. ", advice...));
+  };
+  if (security.uses_tls()) {
+    if (!ValueOf(written, "ssl.client.auth").empty()) return absl::OkStatus();
+    return refuse("Set ssl.client.auth=required, or ssl.client.auth=none if you trust the network");
+  }
+
+  const size_t name_end = address.find("://");
+  if (name_end == std::string::npos)
+    return refuse("Write PLAINTEXT://", address, " if you trust the network, or use SSL:// or SASL_SSL://");
+
+  const std::string name = address.substr(0, name_end);
+  const auto is_plaintext = [&](const auto& entry) {
+    return absl::EqualsIgnoreCase(entry.first, name) && absl::EqualsIgnoreCase(entry.second, "PLAINTEXT");
+  };
+  if (absl::EqualsIgnoreCase(name, "PLAINTEXT") || std::ranges::any_of(ListenerProtocols(ignored), is_plaintext))
+    return absl::OkStatus();
+  return refuse("Set listener.security.protocol.map=", name, ":PLAINTEXT if you trust the network");
+}
+
 absl::Status ReadPlainUsers(const WrittenSecurity& written, const std::string& setting, SaslServerConfig& sasl) {
   const absl::StatusOr<JaasEntry> entry = ParseJaasEntry(ValueOf(written, setting));
   if (!entry.ok()) return absl::InvalidArgumentError(absl::StrCat(setting, " ", entry.status().message()));

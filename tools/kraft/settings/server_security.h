@@ -38,5 +38,9 @@ absl::Status ReadServerSecurity(const std::string& listen, const WrittenSecurity
 absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<WrittenSetting>& ignored);
 // For one of several listeners: refuses a name that listener.security.protocol.map gives TLS or SASL.
 absl::Status RefuseOpenListener(const std::string& address, const std::vector<WrittenSetting>& ignored);
+// Refuses a listener beyond loopback that lets everybody in, unless the user has written that: PLAINTEXT in its address
+// or in listener.security.protocol.map, or an ssl.client.auth.
+absl::Status RefuseUnguardedListener(const std::string& address, const WrittenSecurity& written,
+                                     const std::vector<WrittenSetting>& ignored);
 
 }  // namespace slipstream
