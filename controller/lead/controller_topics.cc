@@ -200,7 +200,8 @@ void ControllerService::Handle(const CreateTopicsRequest& request, CreateTopicsR
     if (creates && !state_->MakeRoomForPartitions(topic.name, plan.replicas, SettingsOf(topic)).ok())
       plan.error = RefusalOfStore();
 
-    const auto& [error, assignments] = plan;
+    const ApiError& error = plan.error;
+    const ReplicaLists& assignments = plan.replicas;
     CreatableTopicResult& answer = response.topics.emplace_back(topic.name);
     SetError(answer, error);
     if (!error.ok()) continue;
