@@ -30,7 +30,7 @@ Broker::Broker(int32_t id, std::vector<Address> nodes, const std::filesystem::pa
   options.replicas.cluster_id = kClusterId;
   options.replicas.log_dirs = {directory / "log"};
   options.replicas.listen = Address{own.host, own.port + 1}.ToString();
-  options.replicas.properties = {{"min.insync.replicas", "2"}};
+  options.replicas.properties = {{"security.protocol", "PLAINTEXT"}};  // no TLS: only for a network that you trust
   options.replicas.on_notice = Log;
   options.client_address = own.ToString();
   options.send = [this](const Member::Bytes& report) {

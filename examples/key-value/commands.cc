@@ -25,17 +25,12 @@ std::optional<std::vector<int32_t>> ParseIds(const std::string& list) {
   return ids;
 }
 
-Cluster::Settings SettingsOfTopic() {
-  return {{"cleanup.policy", "compact"}, {"min.insync.replicas", "2"}, {"segment.bytes", "16777216"}};
-}
+Cluster::Settings SettingsOfTopic() { return {{"cleanup.policy", "compact"}, {"segment.bytes", "16777216"}}; }
 
 Message NoIds(const std::string& text) { return {kFailed, "'" + text + "' is no list of node ids, such as 1,2,4"}; }
 
 Message Create(Cluster& cluster, const Message& /*arguments*/) {
-  const Replicas::Status created =
-      cluster.CreateTopic({.name = kPartition.topic, .replication_factor = 3, .settings = SettingsOfTopic()});
-  const bool lacks_brokers = created.code == Replicas::Code::kInvalidArgument;  // they may be starting
-  return lacks_brokers ? Message{kRetry, created.message} : ToResponse(created);
+  return ToResponse(cluster.CreateTopic({.name = kPartition.topic, .settings = SettingsOfTopic()}));
 }
 
 Message DescribeCluster(Cluster& cluster, const Message& /*arguments*/) {
@@ -78,7 +73,8 @@ Message Adopt(Cluster& cluster, const Message& arguments) {
   std::vector<Cluster::Adopted> partitions;
   Replicas::Status status = cluster.Adopt(adoption, partitions);
   if (status.code == Replicas::Code::kRefused) status.message += ", which is FROM here";
-  if (status.ok() && !kOnlyShows) status = cluster.ConfigureTopic(kPartition.topic, SettingsOfTopic());
+  const Cluster::Settings settings = SettingsOfTopic();
+  if (status.ok() && !kOnlyShows) status = cluster.AlterTopic(kPartition.topic, {settings.begin(), settings.end()});
 
   std::string lines;
   for (const Cluster::Adopted& adopted : partitions)
@@ -88,9 +84,9 @@ Message Adopt(Cluster& cluster, const Message& arguments) {
   return ToResponse(status, lines);
 }
 
-void CompareAndSet(Broker& broker, const Message& arguments, const Respond& respond) {
+void CompareAndSet(Broker& broker, RequestId id, const Message& arguments, const Respond& respond) {
   const std::optional<std::string> expected = arguments.size() == 3 ? std::optional(arguments[1]) : std::nullopt;
-  broker.values().CompareAndSet(arguments[0], expected, arguments.back(), respond);
+  broker.values().CompareAndSet(id, arguments[0], expected, arguments.back(), respond);
 }
 
 std::string FirstOrEmpty(const Message& arguments) { return arguments.empty() ? "" : arguments[0]; }
@@ -100,27 +96,29 @@ std::string FirstOrEmpty(const Message& arguments) { return arguments.empty() ? 
 const std::vector<Command>& AllCommands() {
   static const std::vector<Command> commands = {
       {"put", "KEY VALUE", 2, 2, "stores a value on at least two nodes",
-       [](Broker& broker, const Message& words, const Respond& respond) {
-         broker.values().Write(words[0], words[1], respond);
+       [](Broker& broker, RequestId id, const Message& words, const Respond& respond) {
+         broker.values().Write(id, words[0], words[1], respond);
        }},
       {"delete", "KEY", 1, 1, "deletes a key",
-       [](Broker& broker, const Message& words, const Respond& respond) {
-         broker.values().Write(words[0], std::nullopt, respond);
+       [](Broker& broker, RequestId id, const Message& words, const Respond& respond) {
+         broker.values().Write(id, words[0], std::nullopt, respond);
        }},
       {"compare-and-set", "KEY [OLD] NEW", 2, 3, "stores NEW if the value is OLD; without OLD, if there is no such key",
        CompareAndSet},
       {"get", "KEY", 1, 1, "prints the newest value",
-       [](Broker& broker, const Message& words, const Respond& respond) { broker.values().Get(words[0], respond); }},
+       [](Broker& broker, RequestId, const Message& words, const Respond& respond) {
+         broker.values().Get(words[0], respond);
+       }},
       {"scan", "[PREFIX]", 0, 1, "prints the newest KEY=VALUE of each key that begins with PREFIX",
-       [](Broker& broker, const Message& words, const Respond& respond) {
+       [](Broker& broker, RequestId, const Message& words, const Respond& respond) {
          broker.values().Scan(FirstOrEmpty(words), respond);
        }},
       {"peek", "[PREFIX]", 0, 1, "as scan, from the first node that has a table; needs no leader, and may be stale",
-       [](Broker& broker, const Message& words, const Respond& respond) {
+       [](Broker& broker, RequestId, const Message& words, const Respond& respond) {
          respond(broker.values().ScanLocally(FirstOrEmpty(words)));
        }},
       {"nodes", "", 0, 0, "asks each node for its role, log and table; needs no controller",
-       [](Broker& broker, const Message&, const Respond& respond) { respond(broker.Describe()); }},
+       [](Broker& broker, RequestId, const Message&, const Respond& respond) { respond(broker.Describe()); }},
 
       {"create", "", 0, 0, "creates the topic on three nodes; once, for a new service", {}, Create},
       {"status", "", 0, 0, "prints what the controller knows", {}, DescribeCluster},

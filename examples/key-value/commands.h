@@ -12,7 +12,7 @@ struct Command {
   std::string arguments;  // for the help
   size_t arguments_min = 0, arguments_max = 0;
   std::string help;
-  std::function<void(Broker& broker, const Message& arguments, const Respond& respond)> on_broker = {};
+  std::function<void(Broker& broker, RequestId id, const Message& arguments, const Respond& respond)> on_broker = {};
   std::function<Message(Cluster& cluster, const Message& arguments)> on_controller = {};
 };
 

@@ -2,9 +2,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <charconv>
 #include <csignal>
 #include <future>
 #include <map>
+#include <random>
 #include <set>
 #include <thread>
 
@@ -15,7 +17,6 @@ namespace {
 
 constexpr int kWrongUsage = 2;
 constexpr auto kResponseTimeout = 5s;
-constexpr char kNoResponse[] = "no response";
 constexpr char kDefaultNodes[] = "127.0.0.1:7010,127.0.0.1:7020,127.0.0.1:7030";
 
 using Flags = std::map<std::string, std::string>;
@@ -82,10 +83,13 @@ Table::Backend ChooseBackend(const std::string& kind) {
 }
 
 Message Execute(const Message& request, Broker* broker, Controller& controller) {
-  const Command* const command = FindCommand(request);
-  if (command == nullptr) return {kFailed, "this node has no such command"};
+  RequestId id = -1;
+  std::from_chars(request[0].data(), request[0].data() + request[0].size(), id);
+  const Message words(request.begin() + 1, request.end());
+  const Command* const command = FindCommand(words);
+  if (id < 0 || command == nullptr) return {kFailed, "this node has no such command"};
 
-  const Message arguments(request.begin() + 1, request.end());
+  const Message arguments(words.begin() + 1, words.end());
   if (command->on_controller)
     return controller.Execute([&](Cluster& cluster) { return command->on_controller(cluster, arguments); });
   if (broker == nullptr) return {kOtherNode, "this node has no data"};
@@ -93,7 +97,7 @@ Message Execute(const Message& request, Broker* broker, Controller& controller) 
   // The connection's thread sends the response, so that a slow client holds up no `done`.
   const auto response = std::make_shared<std::promise<Message>>();
   std::future<Message> ready = response->get_future();
-  command->on_broker(*broker, arguments, [response](Message message) { response->set_value(std::move(message)); });
+  command->on_broker(*broker, id, arguments, [response](Message message) { response->set_value(std::move(message)); });
   return ready.get();
 }
 
@@ -153,7 +157,7 @@ Message Ask(const Address& node, const Message& request) {
 
   connection->Send(request, kResponseTimeout);
   const std::optional<Message> response = connection->Receive(kResponseTimeout);
-  return response && response->size() == 2 ? *response : Message{kOtherNode, kNoResponse};
+  return response && response->size() == 2 ? *response : Message{kOtherNode, "no response"};
 }
 
 int AskEach(const std::vector<Address>& nodes, const Message& request) {
@@ -166,20 +170,17 @@ int AskEach(const std::vector<Address>& nodes, const Message& request) {
 
 // Asks the nodes in turn, until one of them can decide.
 int AskAny(const std::vector<Address>& nodes, const Message& request, std::chrono::seconds timeout) {
-  std::string doubt;  // a repeated compare-and-set can meet the value that its first try has written
   for (const Clock::time_point deadline = Clock::now() + timeout;; std::this_thread::sleep_for(100ms)) {
     std::string reasons;
     for (const Address& node : nodes) {
       const Message response = Ask(node, request);
       const std::string& text = response[1];
       if (response[0] == kDone) return std::fwrite(text.data(), 1, text.size(), stdout) == text.size() ? 0 : 1;
-      if (response[0] == kFailed) Exit(EXIT_FAILURE, text + doubt);
+      if (response[0] == kFailed) Exit(EXIT_FAILURE, text);
 
-      if (request[0] == "compare-and-set" && text == kNoResponse)
-        doubt = "; but " + node.ToString() + " did not respond to an earlier try, which may have taken effect";
       reasons.append("\n  ").append(node.ToString()).append(": ").append(text);
     }
-    if (Clock::now() > deadline) Exit(EXIT_FAILURE, "no node has completed the command:" + reasons.append(doubt));
+    if (Clock::now() > deadline) Exit(EXIT_FAILURE, "no node has completed the command:" + reasons);
   }
 }
 
@@ -196,7 +197,11 @@ int Main(const Message& line) {
   const std::optional<int32_t> seconds = ParseNumber(flags["--timeout"], 86'400);
   if (!seconds) RefuseUsage("--timeout must be 1 to 86400 seconds");
   if (FindCommand(words) == nullptr) RefuseUsage("unknown command, or a wrong number of arguments");
-  return words[0] == "nodes" ? AskEach(nodes, words) : AskAny(nodes, words, std::chrono::seconds(*seconds));
+
+  std::random_device random;
+  Message request = {std::to_string(std::uniform_int_distribution<RequestId>()(random))};
+  request.insert(request.end(), words.begin(), words.end());
+  return words[0] == "nodes" ? AskEach(nodes, request) : AskAny(nodes, request, std::chrono::seconds(*seconds));
 }
 
 }  // namespace

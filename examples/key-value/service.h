@@ -20,7 +20,9 @@ using Clock = std::chrono::steady_clock;
 inline const std::string kClusterId = "key-value";
 inline const Replicas::Partition kPartition{"values", 0};
 
-// A request is a command and its arguments. A response is one of the words below and a text.
+using RequestId = int64_t;  // 63 random bits, which the client repeats in each retry
+
+// A request is its id, a command and its arguments. A response is one of the words below and a text.
 using Message = std::vector<std::string>;
 inline const std::string kDone = "done", kFailed = "failed";
 inline const std::string kRetry = "retry";           // it may work later
@@ -37,6 +39,7 @@ inline Message ToResponse(const Replicas::Status& status, const std::string& res
     case Replicas::Code::kClosed: return {kOtherNode, status.message};
     case Replicas::Code::kUnavailable:
     case Replicas::Code::kNotEnoughReplicas:
+    case Replicas::Code::kStale:
     case Replicas::Code::kTimeout: return {kRetry, status.message};
     default: return {kFailed, status.message};
   }

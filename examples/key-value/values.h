@@ -1,4 +1,4 @@
-// Reads and writes the keys of the service. No function waits, so an event loop could call them too.
+// Reads and writes the keys of the service. No function waits for another node, so an event loop could call them too.
 #pragma once
 
 #include <slipstream/table.h>
@@ -21,10 +21,11 @@ class Values {
   // On the leader.
   void Get(const std::string& key, const Respond& respond);
   void Scan(const std::string& prefix, const Respond& respond);
-  void Write(const std::string& key, const std::optional<std::string>& value, const Respond& respond);
+  // These two apply a request once, however often it comes with the same `id`.
+  void Write(RequestId id, const std::string& key, const std::optional<std::string>& value, const Respond& respond);
   // `expected`: nullopt if the key must not exist.
-  void CompareAndSet(const std::string& key, const std::optional<std::string>& expected, const std::string& value,
-                     const Respond& respond);
+  void CompareAndSet(RequestId id, const std::string& key, const std::optional<std::string>& expected,
+                     const std::string& value, const Respond& respond);
 
   // On any node.
   Message ScanLocally(const std::string& prefix);
@@ -33,9 +34,8 @@ class Values {
   using Status = Replicas::Status;
   using Job = std::function<void(const Respond&)>;
 
-  void Append(const Replicas::Record& record, int32_t leader_epoch,
-              std::function<void(const Status&, int64_t offset)> done);
-  void AfterAllWrites(std::function<Message()> read, const Respond& respond);
+  void Append(RequestId id, const Replicas::Record& record, int32_t leader_epoch, const Respond& respond);
+  void AfterBarrier(std::function<void(int32_t leader_epoch)> next, const Respond& respond);
   void RunInTurn(const std::string& key, Job job, const Respond& respond);
   void EndTurn(const std::string& key);
 

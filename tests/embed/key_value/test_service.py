@@ -1,5 +1,6 @@
 """examples/key-value as an operator runs it. SLIPSTREAM names the program key_value."""
 
+import contextlib
 import pathlib
 import re
 import shutil
@@ -11,6 +12,14 @@ from tests.support.program_runs import ProgramTestCase, program, wait_until
 
 IDS = (1, 2, 3)
 HAS_ROCKSDB = program().exists() and b"this program was built without RocksDB" not in program().read_bytes()
+
+
+def receive_message(connection):
+    """Returns one message with its length."""
+    connection.settimeout(100)
+    with connection.makefile("rb") as stream:
+        length = stream.read(4)
+        return length + stream.read(int.from_bytes(length, "big"))
 
 
 class ServiceTest(ProgramTestCase):
@@ -99,19 +108,73 @@ class ServiceTest(ProgramTestCase):
             self.assertEqual(sorted(run.wait() for run in runs), [0, 1, 1, 1], runs)
         self.assertEqual(self.ask("get", "counter"), "5\n")
 
-    def test_a_mismatch_after_a_lost_response_is_in_doubt(self):
-        self.start_service()
-        with socket.create_server(("127.0.0.1", 0)) as silent:
-            silent.settimeout(100)
-            nodes = ",".join([f"127.0.0.1:{silent.getsockname()[1]}", *self.addresses.values()])
-            # Stands for a node that executes the command, and dies before it responds.
-            self.ask("compare-and-set", "lock", "mine")
-            run = self.start("--nodes", nodes, "compare-and-set", "lock", "mine")
-            silent.accept()[0].close()
+    def lose_the_response(self, relay, *words):
+        """Starts a client whose only node is `relay`. The leader executes its first try, and the client never learns that."""
+        leader = self.wait_for_all_in_sync()
+        run = self.start("--nodes", f"127.0.0.1:{relay.getsockname()[1]}", "--timeout", 300, *words)
+        relay.settimeout(100)
+        response = b""
+        while b"done" not in response:
+            with relay.accept()[0] as client:
+                response = self.forward(client, leader)
+            self.assertNotIn(b"failed", response)
+        return run
 
-        self.assertEqual(run.wait(), 1, run)
-        self.assertRegex(run.output, "the value is 'mine'; .* may have taken effect")
-        self.assertNotIn("may have", self.ask("compare-and-set", "lock", "mine", code=1))
+    def forward(self, client, node):
+        """Passes a request on to a node, and returns its response."""
+        host, port = self.addresses[node].split(":")
+        with socket.create_connection((host, int(port)), timeout=100) as server:
+            server.sendall(receive_message(client))
+            return receive_message(server)
+
+    def pass_retries_on(self, relay, run, node):
+        relay.settimeout(0.1)
+
+        def has_ended():
+            with contextlib.suppress(TimeoutError, ConnectionError), relay.accept()[0] as client:
+                client.sendall(self.forward(client, node))
+            return run.process.poll() is not None
+
+        wait_until(has_ended, "the end of the client")
+        self.assertEqual(run.wait(), 0, run)
+
+    def check_that_retries_are_applied_once(self, kills_leader):
+        self.start_service()
+        # The key, the command, and the value that another client writes before the retry.
+        cases = [("put", ("put", "put", "first"), "second"),
+                 ("delete", ("delete", "delete"), "second"),
+                 ("differs", ("compare-and-set", "differs", "old", "first"), "second"),
+                 ("matches", ("compare-and-set", "matches", "old", "first"), "old")]
+        clients = []
+        for key, words, later in cases:
+            self.ask("put", key, "old")
+            relay = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+            clients.append((relay, self.lose_the_response(relay, *words)))
+            self.assertEqual(self.ask("scan", key), "" if key == "delete" else f"{key}=first\n")
+            self.ask("put", key, later)
+
+        leader = self.wait_for_all_in_sync()
+        if kills_leader:
+            self.nodes[leader].kill()
+            leader = int(wait_until(lambda: re.search(rf"leader (?!{leader})(\d)", self.ask("status")), "another leader")[1])
+
+        for (key, _, later), (relay, run) in zip(cases, clients, strict=True):
+            self.pass_retries_on(relay, run, leader)
+            self.assertEqual(self.ask("get", key), f"{later}\n")
+
+    def test_a_retried_write_is_applied_once(self):
+        self.check_that_retries_are_applied_once(kills_leader=False)
+
+    def test_the_next_leader_knows_a_retried_write(self):
+        self.check_that_retries_are_applied_once(kills_leader=True)
+
+    def test_reads_and_refusals_append_nothing(self):
+        self.start_service()
+        leader = self.wait_for_all_in_sync()
+        self.ask("get", "key-001")
+        self.ask("scan")
+        self.ask("compare-and-set", "key-001", "another value", "new", code=1)
+        self.assertIn(f"log ends at {len(self.written)},", self.ask("nodes", node=leader))
 
     def test_a_rolling_restart_builds_no_table_again(self):
         self.start_service()
