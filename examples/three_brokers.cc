@@ -4,6 +4,7 @@
 //   three_brokers DIRECTORY
 #include <slipstream/cluster.h>
 #include <slipstream/member.h>
+#include <slipstream/records.h>
 
 #include <chrono>
 #include <cstdio>
@@ -96,37 +97,35 @@ Replicas::State WaitForIsr(const Cluster& cluster, size_t size) {
   return orders.state;
 }
 
-// The batches that were acknowledged, in their order.
-struct Acknowledged {
-  int records = 0;
-  Bytes batches;
-};
+using Values = std::vector<std::string>;  // of records, in their order
 
-// Appends records on the leader. Each append returns once all in-sync replicas have its record.
-void Produce(Brokers& brokers, const Replicas::State& state, Acknowledged& acknowledged) {
+// Appends records on the leader. Each append returns once its record is on the disks of all in-sync replicas.
+void Produce(Brokers& brokers, const Replicas::State& state, Values& acknowledged) {
   Replicas& leader = brokers.member(state.leader).replicas();
   for (int number = 0; number < kRecordsPerStep; ++number) {
-    Bytes batch = Replicas::MakeBatch({{.key = "order", .value = std::to_string(acknowledged.records)}});
+    const std::string value = std::to_string(acknowledged.size());
+    const Bytes batch = Replicas::MakeBatch({{.key = "order", .value = value}});
     int64_t offset = 0;
     Check(leader.Append(kOrders, batch, Replicas::Acks::kAll, kTimeout, offset));
-
-    ++acknowledged.records;
-    acknowledged.batches.insert(acknowledged.batches.end(), batch.begin(), batch.end());
+    acknowledged.push_back(value);
   }
   std::printf("   broker %d leads in leader epoch %d; %zu in-sync replicas acknowledged %d records\n", state.leader,
               state.leader_epoch, state.isr.size(), kRecordsPerStep);
 }
 
 // Returns a broker's whole log. A follower serves the last records once it has learned the leader's high watermark.
-Bytes ReadLog(const Replicas& broker) {
+Values ReadLog(const Replicas& broker) {
   const int64_t log_end = broker.replicas().front().log_end;
-  Bytes log;
+  Values log;
   int64_t offset = 0;
   WaitFor("the high watermark", [&] {
-    Replicas::Records records;
-    Check(broker.Read(kOrders, offset, /*bytes_max=*/1 << 20, records));
-    log.insert(log.end(), records.batches.begin(), records.batches.end());
-    offset = records.next_offset;
+    Replicas::Fetched fetched;
+    Check(broker.Read(kOrders, offset, /*bytes_max=*/1 << 20, fetched));
+
+    slipstream::RecordReader reader(fetched);
+    for (slipstream::RecordReader::Record record; reader.Next(record);) log.emplace_back(record.value.value_or(""));
+    if (!reader.error().empty()) Fail(reader.error());
+    offset = fetched.records.next_offset;
     return offset == log_end;
   });
   return log;
@@ -137,15 +136,14 @@ int main(int argc, char** argv) {
   // The store ends with this process, and brokers refuse a controller that has lost its store.
   if (std::filesystem::exists(std::filesystem::path(argv[1]) / "1")) Fail("the directory has an earlier run");
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  Acknowledged acknowledged;
+  Values acknowledged;
 
   std::puts("== 1. three brokers replicate a partition, with acks=all");
   Brokers brokers(argv[1]);
   Cluster& cluster = brokers.cluster();
   for (const int32_t id : kBrokerIds) brokers.Start(id);
   WaitFor("the brokers", [&] { return cluster.brokers().size() == kBrokerIds.size(); });
-  Check(cluster.CreateTopic(
-      {.name = kOrders.topic, .replication_factor = 3, .settings = {{"min.insync.replicas", "2"}}}));
+  Check(cluster.CreateTopic({.name = kOrders.topic}));
   const Replicas::State first = WaitForIsr(cluster, 3);
   Produce(brokers, first, acknowledged);
 
@@ -157,13 +155,13 @@ int main(int argc, char** argv) {
   brokers.Start(first.leader);
   Produce(brokers, WaitForIsr(cluster, 3), acknowledged);
 
-  std::puts("== 4. the three logs and the acknowledged records, byte for byte");
+  std::puts("== 4. the three logs and the acknowledged records");
   for (const int32_t id : kBrokerIds) {
-    const Bytes log = ReadLog(brokers.member(id).replicas());
-    if (log != acknowledged.batches) Fail("the log of broker " + std::to_string(id) + " differs");
-    std::printf("   broker %d has %zu bytes: identical\n", id, log.size());
+    const Values log = ReadLog(brokers.member(id).replicas());
+    if (log != acknowledged) Fail("the log of broker " + std::to_string(id) + " differs");
+    std::printf("   broker %d has %zu records: identical\n", id, log.size());
   }
-  std::printf("%d records were acknowledged, none is lost\n", acknowledged.records);
+  std::printf("%zu records were acknowledged, none is lost\n", acknowledged.size());
 
   for (const int32_t id : kBrokerIds) Check(brokers.member(id).Close());
 }
