@@ -1,4 +1,4 @@
-// Runs the manual's Write, Get and Transfer on a log with a replaced and a deleted key, in the working directory.
+// Runs the manual's Write, Read and Transfer on a log with a replaced and a deleted key, in the working directory.
 #include "keep_state_in_a_table.inc"
 // This one needs the names of the first.
 #include "read_modify_and_write.inc"
@@ -14,11 +14,11 @@ int main() {
 
   for (const Replicas::Record& record : {Replicas::Record{"a", "1"}, {"b", "2"}, {"a", "3"}, {"b", std::nullopt}}) {
     std::optional<std::string> value;
-    if (!Write(*replicas, {record}).status.ok() || !Get(*replicas, *table, *record.key, value).ok()) return 3;
+    if (!Write(*replicas, {record}).status.ok() || !Read(*table, *record.key, value).ok()) return 3;
     if (value != record.value) return 4;
   }
 
   std::optional<std::string> balance;
-  if (!Transfer(*replicas, *table, "a", "b", 2).ok() || !Get(*replicas, *table, "b", balance).ok()) return 5;
+  if (!Transfer(*replicas, *table, "a", "b", 2).ok() || !Read(*table, "b", balance).ok()) return 5;
   return balance == "2" ? 0 : 6;
 }

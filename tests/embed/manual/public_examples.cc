@@ -76,19 +76,16 @@ void GiveRoles() {
 void Respond(int16_t kafka_error, int64_t offset);
 void Respond(int16_t kafka_error, const Replicas::Fetched& fetched);
 
-void ServeClients(Replicas* replicas, std::span<std::byte> batch, const std::string& id, int16_t version) {
+void ServeClients(Replicas* replicas, std::span<const std::byte> batch, const std::string& id, int16_t version,
+                  int8_t isolation_level) {
 #include "kafkas_clients.inc"
 }
 
 void RespondToProduce(const std::vector<Replicas::AppendResult>& results);
 void RespondToFetch(const std::vector<Replicas::ReadResult>& results);
 
-void ServeManyPartitions(Replicas* replicas, std::span<std::byte> first, std::span<std::byte> second) {
+void ServeManyPartitions(Replicas* replicas, std::span<const std::byte> first, std::span<const std::byte> second) {
 #include "many_partitions_in_one_call.inc"
-}
-
-void UseTls(Replicas::Options& options) {
-#include "settings.inc"
 }
 
 void Store(const Replicas::State& state);
