@@ -146,7 +146,7 @@ func (c *Cluster) IsApplied(version int64) (bool, error) {
 type NewTopic struct {
 	Name              string
 	Partitions        int32 // 0: 1
-	ReplicationFactor int16 // 0 or -1: 3, or as many as there are live brokers
+	ReplicationFactor int16 // 0 or -1: 3; Unavailable while fewer brokers are alive
 	Settings          Settings
 	Replicas          [][]int32 // of each partition, the preferred leader first; they replace the two numbers
 	ValidateOnly      bool
@@ -262,9 +262,10 @@ func (c *Cluster) Adopt(adoption Adoption) ([]Adopted, error) {
 		from = append(from, C.slipstream_topic_from{topic: pinnedString(topic, &pinner), broker_id: C.int32_t(broker)})
 	}
 
+	brokers := slices.Clone(adoption.Brokers) // cgo checks the whole allocation that a field points to
 	given := C.slipstream_adoption{
 		size: C.sizeof_slipstream_adoption, flags: flagIf(adoption.ValidateOnly, C.SLIPSTREAM_VALIDATE_ONLY),
-		brokers: (*C.int32_t)(pinnedArray(adoption.Brokers, &pinner)), broker_count: C.size_t(len(adoption.Brokers)),
+		brokers: (*C.int32_t)(pinnedArray(brokers, &pinner)), broker_count: C.size_t(len(brokers)),
 		topics_from: pinnedArray(from, &pinner), topics_from_count: C.size_t(len(from)),
 	}
 	return resultOf(&c.calls, func(list **C.slipstream_adopted_list, e *C.slipstream_error) C.slipstream_code {

@@ -100,11 +100,13 @@ func (c *testCluster) settle(err error) {
 
 func TestARecordOutlivesItsLeaderAndTheController(t *testing.T) {
 	c, request := startCluster(t), slipstream.NewReadRequest(orders, 0)
-	value(appendOne(t, c.members[0].Replicas(), slipstream.AppendRequest{Partition: orders, AcksAll: true}))
-	request.AllowFollower = true
+	c.settle(c.AlterTopic("orders", slipstream.Settings{"min.insync.replicas": "1"})) // the survivor commits alone
+	value(appendOne(t, c.members[0].Replicas(), slipstream.AppendRequest{}))
 	_, knowsEnd, err := c.members[1].Replicas().ReadWithEnd(request)
 	must(t, err)
 	expect(t, knowsEnd, false)
+	_, err = c.members[1].Replicas().Read(slipstream.ReadRequest{Partition: orders, LeaderOnly: true})
+	expectCode(t, err, slipstream.NotLeader)
 
 	must(t, c.members[0].Close())
 	c.load()
@@ -123,7 +125,7 @@ func TestARecordOutlivesItsLeaderAndTheController(t *testing.T) {
 
 func TestALostStoreIsRebuiltFromTheLogs(t *testing.T) {
 	c := startCluster(t)
-	value(appendOne(t, c.members[0].Replicas(), slipstream.AppendRequest{Partition: orders, AcksAll: true}))
+	value(appendOne(t, c.members[0].Replicas(), slipstream.AppendRequest{}))
 	id := value(c.DescribeTopic("orders")).ID
 	c.store, c.isStoreLost = nil, true
 	c.load()
@@ -148,18 +150,31 @@ func TestMembersSeeEachChangeOfATopic(t *testing.T) {
 	expect(t, value(member.DescribeTopic("orders")).Settings["retention.ms"], "3600000")
 	expect(t, value(c.DescribeTopic("orders")).EffectiveSettings["segment.ms"], "7200000")
 
-	c.settle(c.ConfigureTopic("orders", slipstream.Settings{"cleanup.policy": "compact"}))
+	c.settle(c.AlterTopic("orders", slipstream.Settings{"cleanup.policy": "compact"}, "retention.ms"))
 	c.settle(c.WidenTopic("orders", 2))
 	c.settle(c.Reassign(orders, []int32{1, 0}, -1))
 	c.settle(c.Elect(orders, slipstream.ElectionPreferred))
 	topic := value(member.DescribeTopic("orders"))
 	expect(t, fmt.Sprint(topic.Settings, len(topic.Partitions), topic.Partitions[0].Leader), "map[cleanup.policy:compact] 2 1")
 
-	c.settle(c.CreateTopic(slipstream.NewTopic{Name: "trial", ValidateOnly: true}))
+	c.settle(c.CreateTopic(slipstream.NewTopic{Name: "trial", ReplicationFactor: 2, ValidateOnly: true}))
 	expect(t, fmt.Sprint(value(member.Topics())), "[orders]")
 	c.settle(c.DeleteTopic("orders"))
 	_, err := member.DescribeTopic("orders")
 	expectCode(t, err, slipstream.NotFound)
+}
+
+func TestAlterTopicChangesOnlyWhatItNames(t *testing.T) {
+	c := startCluster(t)
+	settings := func() string { return fmt.Sprint(value(c.members[1].DescribeTopic("orders")).Settings) }
+	c.settle(c.AlterTopic("orders", slipstream.Settings{"segment.ms": "60000"}))
+	expect(t, settings(), "map[retention.ms:3600000 segment.ms:60000]")
+	c.settle(c.AlterTopic("orders", nil, "segment.ms"))
+	expect(t, settings(), "map[retention.ms:3600000]")
+}
+
+func TestATopicWithoutAFactorNeedsThreeBrokers(t *testing.T) {
+	expectCode(t, startCluster(t).CreateTopic(slipstream.NewTopic{Name: "plain"}), slipstream.Unavailable)
 }
 
 func TestALeavingMemberHandsOver(t *testing.T) {
@@ -172,8 +187,8 @@ func TestALeavingMemberHandsOver(t *testing.T) {
 func TestMistakesWithAClusterAreErrors(t *testing.T) {
 	c := startCluster(t)
 	for _, err := range []error{
-		c.OnReport(0, nil), c.members[0].Apply([]byte("noise")), c.DeleteTopic("orders\x00-old"),
-		c.ConfigureTopic("orders", slipstream.Settings{"retention.ms": "soon"}), c.ConfigureTopic("orders", slipstream.Settings{"retention.ms": "1\x000"}),
+		c.OnReport(0, nil), c.members[0].Apply([]byte("noise")), c.DeleteTopic("orders\x00-old"), c.AlterTopic("orders", nil, "retention.ms\x00"),
+		c.AlterTopic("orders", slipstream.Settings{"retention.ms": "soon"}), c.AlterTopic("orders", slipstream.Settings{"retention.ms": "1\x000"}),
 	} {
 		expectCode(t, err, slipstream.InvalidArgument)
 	}

@@ -12,12 +12,18 @@ import (
 	"slipstream.example/slipstream"
 )
 
-// startSource returns the address of a `slipstream lead` with records in orders-0. SLIPSTREAM names the program.
+// startSource returns the address of a `slipstream lead` with records in orders-0.
 func startSource(t *testing.T) string {
+	return startLead(t, "--generate", "orders:1:100K", "--log-dir", t.TempDir())
+}
+
+// startLead returns the address. SLIPSTREAM names the program.
+func startLead(t *testing.T, flags ...string) string {
 	program := cmp.Or(os.Getenv("SLIPSTREAM"), "../../build/release/slipstream")
-	lead := exec.Command(program, "lead", "--listen", "127.0.0.1:0", "--generate", "orders:1:100K", "--log-dir", t.TempDir())
+	lead := exec.Command(program, append([]string{"lead", "--listen", "127.0.0.1:0"}, flags...)...)
 	output, err := lead.StdoutPipe()
 	must(t, err)
+	lead.Stderr = os.Stderr
 	must(t, lead.Start())
 	t.Cleanup(func() {
 		_ = lead.Process.Kill()
@@ -44,7 +50,7 @@ func TestDeliveriesResumeAfterTheirPosition(t *testing.T) {
 	var records atomic.Int64
 	var last slipstream.Delivery
 	options := slipstream.FollowerOptions{BootstrapServers: startSource(t), Topics: "orders", OnDelivery: func(delivery slipstream.Delivery) {
-		records.Add(countRecords(t, delivery.Batches))
+		records.Add(int64(len(value(delivery.Records()))))
 		last = delivery
 	}}
 	follower := catchUp(t, options)
@@ -59,6 +65,20 @@ func TestDeliveriesResumeAfterTheirPosition(t *testing.T) {
 	expect(t, records.Load(), delivered)
 }
 
+func TestAFollowerReadsOnlyCommittedRecords(t *testing.T) {
+	// lead has no transactions, but serves a log that has them.
+	broker := openLeader(t)
+	writeTransaction(t, broker, 1, false, slipstream.Record{Value: []byte("aborted")})
+	writeTransaction(t, broker, 2, true, slipstream.Record{Value: []byte("committed")})
+	logDir := value(broker.Stored())[0].LogDir
+	must(t, broker.Close())
+
+	follower := catchUp(t, slipstream.FollowerOptions{BootstrapServers: startLead(t, "--log-dir", logDir), Topics: "orders", LogDir: t.TempDir()})
+	records := value(value(follower.Read(orders, 0, 1<<20)).Records(0))
+	expect(t, len(records), 1)
+	expect(t, string(records[0].Value), "committed")
+}
+
 func TestABrokerTakesOverACopy(t *testing.T) {
 	options := slipstream.Options{BrokerID: 7, ClusterID: "go", LogDir: t.TempDir(), Listen: "127.0.0.1:0", OnISRChange: func(slipstream.ISRChange) {}}
 	hasEnded := false
@@ -70,10 +90,11 @@ func TestABrokerTakesOverACopy(t *testing.T) {
 	must(t, err)
 	progress, err := follower.Progress()
 	must(t, err)
-	batches, end, err := follower.Read(orders, 0, 1<<20)
+	fetched, err := follower.Read(orders, 0, 1<<20)
 	must(t, err)
+	end := fetched.NextOffset
 	expect(t, end, progress[0].LogEnd)
-	expect(t, countRecords(t, batches), end)
+	expect(t, countRecords(t, fetched.Batches), end)
 	must(t, follower.Stop())
 	must(t, follower.Close())
 	expect(t, hasEnded, true)

@@ -1,6 +1,8 @@
 package slipstream_test
 
 import (
+	"bytes"
+	"encoding/binary"
 	"math"
 	"runtime"
 	"slices"
@@ -28,7 +30,7 @@ func appendsTo(t *testing.T, partitions ...slipstream.Partition) (requests []sli
 	for _, partition := range partitions {
 		batch, err := slipstream.MakeBatch([]slipstream.Record{{Value: []byte("v")}}, nil)
 		must(t, err)
-		requests = append(requests, slipstream.AppendRequest{Partition: partition, Batch: batch, AcksAll: true})
+		requests = append(requests, slipstream.AppendRequest{Partition: partition, Batch: batch})
 	}
 	return requests
 }
@@ -48,6 +50,34 @@ func TestAppendAllHasAResultForEachRequest(t *testing.T) {
 		expect(t, results[i].Offset, offset)
 		expect(t, results[i].Err == nil, offset >= 0)
 	}
+}
+
+func TestPartitionsMayShareOneBatch(t *testing.T) {
+	broker, content := openLeader(t), bytes.Repeat([]byte("0123456789"), 10_000)
+	batch := value(slipstream.MakeBatch([]slipstream.Record{{Value: content}}, nil))
+	before := slices.Clone(batch)
+
+	// Each log gives the batch another offset and leader epoch.
+	var shared []slipstream.AppendRequest
+	for index := range int32(4) {
+		state := alone
+		state.Partition, state.LeaderEpoch = slipstream.Partition{Topic: "shared", Index: index}, index
+		must(t, broker.Become([]slipstream.State{state}))
+		broker.AppendAll(slices.Repeat(appendsTo(t, state.Partition), int(index)))
+		shared = append(shared, slipstream.AppendRequest{Partition: state.Partition, Batch: batch})
+	}
+
+	for i, result := range broker.AppendAll(shared) {
+		must(t, result.Err)
+		expect(t, result.Offset, int64(i))
+		fetched := value(broker.Read(slipstream.NewReadRequest(shared[i].Partition, result.Offset)))
+		records := value(fetched.Records(0))
+		expect(t, len(records), 1)
+		expect(t, records[0].Offset, int64(i))
+		expect(t, binary.BigEndian.Uint32(fetched.Batches[12:]), uint32(i)) // the leader epoch
+		expect(t, bytes.Equal(records[0].Value, content), true)
+	}
+	expect(t, bytes.Equal(batch, before), true)
 }
 
 func TestReadAllWaitsForAnyPartition(t *testing.T) {

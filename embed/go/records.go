@@ -46,7 +46,8 @@ func bytesFromC(c C.slipstream_bytes) []byte {
 	if c.data == nil {
 		return nil
 	}
-	return C.GoBytes(c.data, C.int(c.length))
+	// Not C.GoBytes: the data may lie in the caller's batch, whose whole allocation cgo would check.
+	return append([]byte{}, unsafe.Slice((*byte)(c.data), c.length)...)
 }
 
 func (r Record) toC(pinner *runtime.Pinner) C.slipstream_record {

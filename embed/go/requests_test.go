@@ -24,7 +24,7 @@ func appendOne(t *testing.T, broker *slipstream.Replicas, request slipstream.App
 }
 
 func countRecords(t *testing.T, batches []byte) int64 {
-	records, err := slipstream.ReadRecords(batches, 0)
+	records, err := slipstream.Fetched{Batches: batches}.Records(0)
 	expect(t, err, nil)
 	return int64(len(records))
 }
@@ -48,21 +48,29 @@ func TestOnlyAnAppendThatWroteHasAnOffset(t *testing.T) {
 		expectCode(t, err, code)
 		expect(t, appended.Offset, -1)
 	}
-	appended, err := appendOne(t, broker, slipstream.AppendRequest{AcksAll: true, TimeoutMillis: 1})
+	appended, err := appendOne(t, broker, slipstream.AppendRequest{TimeoutMillis: 1})
 	expectCode(t, err, slipstream.Timeout)
 	expect(t, appended.Offset, 0)
 }
 
-func TestAnAppendWithoutATimeoutWaits(t *testing.T) {
-	broker, states := openLeader(t), withSilentFollower()
-	must(t, broker.Become(states))
-	states[0].ISR, states[0].PartitionEpoch = []int32{1}, 2
-	time.AfterFunc(300*time.Millisecond, func() { _ = broker.Become(states) })
-	_, err := appendOne(t, broker, slipstream.AppendRequest{AcksAll: true, Flush: true})
+func TestAcksLeaderWaitsForNoFollower(t *testing.T) {
+	broker := openLeader(t)
+	must(t, broker.Become(withSilentFollower()))
+	_, err := appendOne(t, broker, slipstream.AppendRequest{Acks: slipstream.AcksLeader})
 	must(t, err)
 }
 
-func TestConstructedRequestsWorkAfterAnElection(t *testing.T) {
+func TestAnAppendWithoutATimeoutWaits(t *testing.T) {
+	broker, states := openLeader(t), withSilentFollower()
+	must(t, broker.Configure("orders", "min.insync.replicas=1"))
+	must(t, broker.Become(states))
+	states[0].ISR, states[0].PartitionEpoch = []int32{1}, 2
+	time.AfterFunc(300*time.Millisecond, func() { _ = broker.Become(states) })
+	_, err := appendOne(t, broker, slipstream.AppendRequest{Flush: true})
+	must(t, err)
+}
+
+func TestLeaderEpochsAreCheckedOnlyIfGiven(t *testing.T) {
 	broker := openLeader(t)
 	must(t, broker.Become(withSilentFollower()))
 	_, err := broker.Read(slipstream.NewReadRequest(orders, 0))
@@ -70,12 +78,16 @@ func TestConstructedRequestsWorkAfterAnElection(t *testing.T) {
 	_, err = broker.ListOffsetFor(slipstream.NewOffsetRequest(orders, slipstream.Earliest))
 	must(t, err)
 	_, err = broker.Read(slipstream.ReadRequest{Partition: orders})
+	must(t, err)
+	_, err = broker.Read(slipstream.ReadRequest{Partition: orders, LeaderEpoch: new(int32)})
+	expectCode(t, err, slipstream.Stale)
+	_, err = broker.ListOffsetFor(slipstream.OffsetRequest{Partition: orders, LeaderEpoch: new(int32)})
 	expectCode(t, err, slipstream.Stale)
 }
 
 func TestReadsReturnRegionsAndDivergence(t *testing.T) {
 	broker := openLeader(t)
-	_, err := appendOne(t, broker, slipstream.AppendRequest{AcksAll: true})
+	_, err := appendOne(t, broker, slipstream.AppendRequest{})
 	must(t, err)
 	request := slipstream.NewReadRequest(orders, 5)
 	request.LastFetchedEpoch = new(int32)
@@ -106,7 +118,7 @@ func TestACompactedTopicNamesRecordsWithoutAKey(t *testing.T) {
 func TestAConfirmedDeletionNeedsTheISR(t *testing.T) {
 	broker := openLeader(t)
 	for range 2 {
-		_, err := appendOne(t, broker, slipstream.AppendRequest{AcksAll: true})
+		_, err := appendOne(t, broker, slipstream.AppendRequest{})
 		must(t, err)
 	}
 	lowWatermark, err := broker.DeleteRecordsConfirmed(orders, 1, 0)
@@ -122,7 +134,7 @@ func TestListsAndCountersShowAnAppend(t *testing.T) {
 	must(t, broker.SetQuotas(1000, -1))
 	batch, err := slipstream.MakeBatch([]slipstream.Record{{}}, &slipstream.BatchProducer{ID: 7})
 	must(t, err)
-	_, err = broker.Append(slipstream.AppendRequest{Partition: orders, Batch: batch, AcksAll: true})
+	_, err = broker.Append(slipstream.AppendRequest{Partition: orders, Batch: batch})
 	must(t, err)
 
 	replicas, err := broker.List()

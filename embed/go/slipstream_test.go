@@ -49,23 +49,28 @@ func openLeader(t *testing.T) *slipstream.Replicas {
 	return broker
 }
 
+func writeTransaction(t *testing.T, broker *slipstream.Replicas, producer int64, commit bool, records ...slipstream.Record) {
+	id := "shop"
+	batch := value(slipstream.MakeBatch(records, &slipstream.BatchProducer{ID: producer, Transactional: true}))
+	value(broker.Append(slipstream.AppendRequest{Partition: orders, Batch: batch, TimeoutMillis: 120_000, TransactionalID: &id}))
+	must(t, broker.WriteMarker(slipstream.Marker{Partition: orders, ProducerID: producer, Commit: commit}))
+}
+
 func TestRecordsAreThoseOfCommittedTransactions(t *testing.T) {
-	broker, id := openLeader(t), "shop"
+	broker := openLeader(t)
 	written := []slipstream.Record{{Offset: 2, Timestamp: time.Now().UnixMilli(), Key: []byte{}, Headers: []slipstream.Header{{Key: "trace", Value: []byte("1")}, {}}}}
-	for producer, commit := range []bool{false, true} {
-		batch, err := slipstream.MakeBatch(written, &slipstream.BatchProducer{ID: int64(producer), Transactional: true})
-		must(t, err)
-		_, err = broker.Append(slipstream.AppendRequest{Partition: orders, Batch: batch, TimeoutMillis: 120_000, TransactionalID: &id})
-		must(t, err)
-		must(t, broker.WriteMarker(slipstream.Marker{Partition: orders, ProducerID: int64(producer), Commit: commit}))
-	}
-	fetched, err := broker.Read(slipstream.ReadRequest{Partition: orders, BytesMax: 1 << 20, ReadCommitted: true})
+	writeTransaction(t, broker, 0, false, written...)
+	writeTransaction(t, broker, 1, true, written...)
+	fetched, err := broker.Read(slipstream.ReadRequest{Partition: orders})
 	must(t, err)
 	read, err := fetched.Records(0)
 	must(t, err)
 	if !reflect.DeepEqual(read, written) {
 		t.Errorf("read %#v from %+v", read, fetched)
 	}
+	fetched = value(broker.Read(slipstream.ReadRequest{Partition: orders, ReadUncommitted: true}))
+	expect(t, len(value(fetched.Records(0))), 2)
+
 	must(t, broker.DeleteRecords(orders, 2))
 	_, err = broker.Read(slipstream.ReadRequest{Partition: orders})
 	expectCode(t, err, slipstream.OutOfRange)

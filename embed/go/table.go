@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"math"
 	"runtime"
+	"slices"
 	"time"
 )
 
@@ -100,7 +101,8 @@ func (t *Table) PeekScan(keys KeyRange) ([]Entry, error) {
 	defer pinner.Unpin()
 	c := C.slipstream_key_range{
 		size: C.sizeof_slipstream_key_range, limit: C.uint32_t(min(max(0, keys.Limit), math.MaxInt32)),
-		prefix: bytesToC(keys.Prefix, &pinner), start: bytesToC(keys.Start, &pinner),
+		// Copies, because cgo checks the whole allocation that a field points to.
+		prefix: bytesToC(slices.Clone(keys.Prefix), &pinner), start: bytesToC(slices.Clone(keys.Start), &pinner),
 	}
 	return resultOf(&t.calls, func(list **C.slipstream_entry_list, e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_table_peek_scan(t.handle, &c, list, e)
