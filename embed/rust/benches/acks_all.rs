@@ -81,6 +81,7 @@ fn open_brokers(directory: &Path) -> Result<Vec<Replicas>> {
             cluster_id: "bench".into(),
             log_dirs: vec![directory.join(broker_id.to_string())],
             listen: "127.0.0.1:0".into(),
+            properties: "flush.messages=none".into(), // the disk would hide the difference
             ..Default::default()
         })?;
         broker.set_broker(1, brokers.first().unwrap_or(&broker).address())?;

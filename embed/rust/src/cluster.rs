@@ -47,7 +47,7 @@ pub struct NewTopic {
     pub name: String,
     /// 0 means 1.
     pub partitions: i32,
-    /// `None`: 3, or as many as there are live brokers.
+    /// `None`: 3. The call is `Unavailable` while fewer brokers are alive.
     pub replication_factor: Option<i16>,
     pub settings: Settings,
     /// The brokers of each partition, the preferred leader first. If there are any, they replace the two numbers.

@@ -208,11 +208,11 @@ impl Replicas {
         self.append_with(0, tag, request, batch.as_ptr(), batch.len())
     }
 
-    /// As [`append`](Self::append), but makes no copy. The library writes offsets and the leader epoch into the batch.
+    /// As [`append`](Self::append), but makes no copy. The library only reads the batch, so appends may share it.
     ///
     /// # Safety
-    /// `batch` must be valid for reads and writes. After `Ok`, nothing else may use or free it until its event has come,
-    /// or these replicas are dropped.
+    /// `batch` must be valid for reads. After `Ok`, nothing may change or free it until its event has come, or these
+    /// replicas are dropped.
     pub unsafe fn append_borrowed(&self, tag: u64, request: &AppendRequest, batch: NonNull<[u8]>) -> Result<()> {
         self.append_with(sys::SLIPSTREAM_BORROW, tag, request, batch.as_ptr().cast(), batch.len())
     }
@@ -239,7 +239,7 @@ impl Replicas {
     /// As [`append_all`](Self::append_all), but makes no copies.
     ///
     /// # Safety
-    /// The rules of [`append_borrowed`](Self::append_borrowed) hold for each batch, so no two may overlap.
+    /// The rules of [`append_borrowed`](Self::append_borrowed) hold for each batch.
     pub unsafe fn append_all_borrowed(&self, appends: &[(u64, AppendRequest, NonNull<[u8]>)]) -> Result<()> {
         self.append_all_with(sys::SLIPSTREAM_BORROW, appends)
     }

@@ -120,7 +120,7 @@ fn a_member_hands_over_under_the_next_controller() -> Result<()> {
 fn members_see_each_change_of_a_topic() -> Result<()> {
     let mut trial = Trial::start("topics")?;
     let compacted = setting("cleanup.policy", "compact");
-    trial.settle(|cluster| cluster.configure_topic("orders", &compacted))?;
+    trial.settle(|cluster| cluster.alter_topic("orders", &[("cleanup.policy", Some("compact"))]))?;
     trial.settle(|cluster| cluster.widen_topic("orders", 2))?;
     trial.settle(|cluster| cluster.reassign(&orders(), &[1, 0], None))?;
     trial.settle(|cluster| cluster.elect(&orders(), Election::Preferred))?;
@@ -135,6 +135,32 @@ fn members_see_each_change_of_a_topic() -> Result<()> {
     trial.settle(|cluster| cluster.delete_topic("orders"))?;
     assert_eq!(trial.members[0].view().describe_topic("orders").unwrap_err().code, Code::NotFound);
     Ok(())
+}
+
+#[test]
+fn alter_topic_changes_only_what_it_names() -> Result<()> {
+    let mut trial = Trial::start("alter")?;
+    let settings = |trial: &Trial| trial.members[1].view().describe_topic("orders").map(|topic| topic.settings);
+    trial.settle(|cluster| cluster.alter_topic("orders", &[("retention.ms", Some("-1"))]))?;
+    trial.settle(|cluster| cluster.alter_topic("orders", &[("segment.ms", Some("60000"))]))?;
+    assert_eq!(Vec::from_iter(settings(&trial)?.into_values()), ["-1", "60000"]);
+
+    trial.settle(|cluster| cluster.alter_topic("orders", &[("segment.ms", None)]))?;
+    assert_eq!(settings(&trial)?, setting("retention.ms", "-1"));
+    Ok(())
+}
+
+#[test]
+fn a_replica_is_unfit_while_its_table_is_refused() -> Result<()> {
+    let mut trial = Trial::start("unfit")?;
+    trial.settle(|cluster| cluster.alter_topic("orders", &[("retention.ms", Some("3600000"))]))?;
+    let unfit = |trial: &Trial| trial.cluster.view().describe_partition(&orders()).map(|partition| partition.unfit);
+    let table = Table::open(trial.members[1].replicas(), &TableOptions { partition: orders(), ..Default::default() })?;
+    trial.run_until(|trial| Ok(unfit(trial)? == [1]))?;
+    assert_eq!(table.wait_for(0, Duration::from_secs(120)).unwrap_err().code, Code::Refused);
+
+    trial.settle(|cluster| cluster.alter_topic("orders", &[("cleanup.policy", Some("compact"))]))?;
+    trial.run_until(|trial| Ok(unfit(trial)?.is_empty() && table.peek(b"key").is_ok()))
 }
 
 #[test]
@@ -157,7 +183,8 @@ fn mistakes_are_errors() -> Result<()> {
         trial.cluster.on_report(0, &[]),
         trial.members[0].apply(b"noise"),
         trial.cluster.delete_topic("orders\0-old"),
-        trial.cluster.configure_topic("orders", &setting("retention.ms", "soon")),
+        trial.cluster.alter_topic("orders", &[("retention.ms", Some("soon"))]),
+        trial.cluster.alter_topic("orders", &[("retention.ms\0", None)]),
         trial.cluster.reassign(&orders(), &[0; 33], None),
     ] {
         assert_eq!(result.unwrap_err().code, Code::InvalidArgument);

@@ -53,9 +53,14 @@ struct Lead {
 
 impl Lead {
     fn start(directory: &Directory) -> Self {
+        Self::start_with(directory, &["--generate", "orders:2:100K"])
+    }
+
+    /// Serves the folder `source` of the directory.
+    fn start_with(directory: &Directory, flags: &[&str]) -> Self {
         let program = std::env::var_os("SLIPSTREAM").unwrap_or("../../build/release/slipstream".into());
         let mut command = Command::new(program);
-        command.args(["lead", "--listen", "127.0.0.1:0", "--generate", "orders:2:100K", "--log-dir"]);
+        command.args(["lead", "--listen", "127.0.0.1:0"]).args(flags).arg("--log-dir");
         let process = command.arg(directory.0.join("source")).stdout(Stdio::piped()).spawn().expect("set SLIPSTREAM");
         let mut lead = Self { process, address: String::new() };
         let mut lines = BufReader::new(lead.process.stdout.as_mut().unwrap()).lines();
@@ -89,8 +94,8 @@ fn batch_of(value: &str, producer: Option<BatchProducer>) -> Batches {
     Batches::make(&[Record { value: Some(value.as_bytes()), ..Default::default() }], producer).unwrap()
 }
 
-fn values_of(batches: &[u8], aborted: &[AbortedRange]) -> Vec<Vec<u8>> {
-    let (mut reader, mut values) = (Reader::new(batches, 0, aborted).unwrap(), Vec::new());
+fn values_of(reader: Result<Reader>) -> Vec<Vec<u8>> {
+    let (mut reader, mut values) = (reader.unwrap(), Vec::new());
     while let Some(record) = reader.next_record().unwrap() {
         values.push(record.value.unwrap().to_vec());
     }
@@ -266,7 +271,7 @@ fn dead_replica_does_not_block_a_reassignment() -> Result<()> {
 }
 
 #[test]
-fn reader_leaves_out_an_aborted_transaction() -> Result<()> {
+fn readers_leave_out_an_aborted_transaction() -> Result<()> {
     let directory = Directory::new("transactions");
     let broker = directory.leader()?;
     let request = AppendRequest { transactional_id: Some("shop"), ..AppendRequest::new(orders()) };
@@ -280,8 +285,27 @@ fn reader_leaves_out_an_aborted_transaction() -> Result<()> {
         broker.write_marker(9, &Marker { partition: orders(), producer_id: id, commit, ..Default::default() })?;
         assert!(matches!(next_result(&broker).kind(), EventKind::MarkerWritten { tag: 9, result: Ok(()) }));
     }
-    let request = ReadRequest { read_committed: true, ..ReadRequest::new(orders(), 0) };
-    assert_eq!(read(&broker, &request, |fetched| values_of(fetched.batches, fetched.aborted))?, [b"committed"]);
+    let values = |request| read(&broker, &request, |fetched| values_of(fetched.records()));
+    assert_eq!(values(ReadRequest::new(orders(), 0))?, [b"committed"]);
+    assert_eq!(values(ReadRequest { read_committed: false, ..ReadRequest::new(orders(), 0) })?.len(), 2);
+
+    // lead has no transactions, but serves a log that has them.
+    broker.close()?;
+    std::fs::rename(directory.0.join("1"), directory.0.join("source")).unwrap();
+    let source = Lead::start_with(&directory, &[]);
+    let follower = source.follow(Storage::LogDirs(vec![directory.0.join("copy")]))?;
+    follower.wait_until_caught_up(PATIENCE)?;
+    assert_eq!(values_of(follower.read(&orders(), 0, 1 << 20)?.records()), [b"committed"]);
+    Ok(())
+}
+
+#[test]
+fn records_begin_at_the_offset_of_the_read() -> Result<()> {
+    let directory = Directory::new("offset");
+    let broker = directory.leader()?;
+    let records = [b"a", b"b"].map(|value| Record { value: Some(value), ..Default::default() });
+    append(&broker, &AppendRequest::new(orders()), &Batches::make(&records, None)?)?;
+    assert_eq!(read(&broker, &ReadRequest::new(orders(), 1), |fetched| values_of(fetched.records()))?, [b"b"]);
     Ok(())
 }
 
@@ -300,7 +324,7 @@ fn fields_of_requests_reach_the_library() -> Result<()> {
     );
     assert!(append(&broker, &AppendRequest { topic_id: Some([2; 16]), ..plain }, &batch_of("c", None)).is_err());
     assert!(read(&broker, &ReadRequest { topic_id: Some([2; 16]), ..all }, |_| ()).is_err());
-    assert_eq!(read(&broker, &ReadRequest { bytes_max: 0, ..all }, |fetched| values_of(fetched.batches, &[]))?, [b"a"]);
+    assert_eq!(read(&broker, &ReadRequest { bytes_max: 0, ..all }, |fetched| values_of(fetched.records()))?, [b"a"]);
     let bytes = read(&broker, &ReadRequest { as_region: true, ..all }, |fetched| {
         let region = fetched.region.unwrap();
         let mut bytes = vec![0; region.length];
@@ -309,7 +333,7 @@ fn fields_of_requests_reach_the_library() -> Result<()> {
             .unwrap();
         bytes
     })?;
-    assert_eq!(values_of(&bytes, &[]), [b"a", b"b"]);
+    assert_eq!(values_of(Reader::new(&bytes, 0, &[])), [b"a", b"b"]);
 
     broker.delete_records(&orders(), 1)?;
     broker.configure_topic("orders", [1; 16], "retention.ms=-1")?;
@@ -337,14 +361,15 @@ fn fields_of_requests_reach_the_library() -> Result<()> {
 }
 
 #[test]
-fn borrowed_batch_gets_its_offset() -> Result<()> {
-    let (directory, mut batch) = (Directory::new("borrowed"), batch_of("a", None).to_vec());
+fn borrowed_batch_stays_unchanged() -> Result<()> {
+    let (directory, batch) = (Directory::new("borrowed"), batch_of("a", None));
     let (broker, request) = (directory.leader()?, AppendRequest::new(orders()));
+    let before = batch.to_vec();
     append(&broker, &request, &batch)?;
-    // SAFETY: the batch outlives the broker, and is not used before the event.
-    unsafe { broker.append_borrowed(1, &request, batch.as_mut_slice().into()) }?;
+    // SAFETY: the batch outlives the broker, and nothing changes it.
+    unsafe { broker.append_borrowed(1, &request, batch[..].into()) }?;
     assert!(matches!(next_result(&broker).kind(), EventKind::Appended { result: Ok(()), .. }));
-    assert_eq!(batch[..8], 1i64.to_be_bytes());
+    assert_eq!(batch[..], before);
     Ok(())
 }
 
@@ -441,7 +466,7 @@ fn deliveries_resume_after_their_positions() -> Result<()> {
                 match events.next().await.unwrap()?.kind() {
                     EventKind::Delivery(delivery) => {
                         assert_eq!(delivery.step, Step::Records);
-                        records += values_of(delivery.batches, &[]).len();
+                        records += values_of(delivery.records()).len();
                         positions[delivery.partition.index() as usize] = delivery.position.into();
                     }
                     EventKind::Done { result, .. } => return result,
@@ -464,7 +489,7 @@ fn broker_takes_over_a_copy() -> Result<()> {
     let follower = source.follow(Storage::LogDirs(options.log_dirs.clone()))?;
     follower.wait_until_caught_up(PATIENCE)?;
     let (described, end) = (follower.describe_source()?, follower.progress()?[0].log_end);
-    let copied = values_of(&follower.read(&orders(), 0, 1 << 20)?, &[]);
+    let copied = values_of(follower.read(&orders(), 0, 1 << 20)?.records());
     assert!(end > 0 && copied.len() == end as usize);
     follower.begin_progress(0)?;
     follower.begin_read(1, &orders(), 0, 1 << 20)?;
@@ -474,7 +499,9 @@ fn broker_takes_over_a_copy() -> Result<()> {
         if let EventKind::Done { tag, found, .. } = follower.poll(PATIENCE)?.unwrap().kind() {
             are_right[tag as usize] = Some(match found {
                 Found::Progress(all) => all[0].log_end == end,
-                Found::Batches { batches, next_offset } => values_of(batches, &[]) == copied && next_offset == end,
+                Found::Batches { batches, offset, aborted, next_offset } => {
+                    values_of(Reader::new(batches, offset, aborted)) == copied && next_offset == end
+                }
                 Found::Source(again) => again.cluster_id == described.cluster_id,
                 _ => false,
             });
@@ -491,7 +518,7 @@ fn broker_takes_over_a_copy() -> Result<()> {
     let stored = broker.stored()?;
     assert_eq!((stored.len(), topic.partitions, Some(stored[0].topic_id)), (2, 2, topic.id));
     broker.apply(&controller::create_from_copy(&stored[0], &[7])?.unwrap())?;
-    assert_eq!(read(&broker, &ReadRequest::new(orders(), 0), |fetched| values_of(fetched.batches, &[]))?, copied);
+    assert_eq!(read(&broker, &ReadRequest::new(orders(), 0), |fetched| values_of(fetched.records()))?, copied);
     assert_eq!(append(&broker, &AppendRequest::new(orders()), &batch_of("next", None))?, end);
     Ok(())
 }
@@ -508,11 +535,11 @@ fn append_all_has_an_event_for_each_request() -> Result<()> {
     broker.append_all(&[(1, known, &batch), (2, unknown, &batch), (3, known, &batch)])?;
     assert_eq!([next(), next(), next()], [(1, true, Some(0)), (2, false, None), (3, true, Some(1))]);
 
-    let mut borrowed = batch.to_vec();
-    // SAFETY: nothing uses the batch until its event has come.
-    unsafe { broker.append_all_borrowed(&[(4, known, borrowed.as_mut_slice().into())]) }?;
-    assert_eq!(next(), (4, true, Some(2)));
-    assert_eq!(borrowed[..8], 2_i64.to_be_bytes());
+    let shared = batch.to_vec();
+    // SAFETY: nothing changes the batch until its events have come.
+    unsafe { broker.append_all_borrowed(&[(4, known, shared[..].into()), (5, known, shared[..].into())]) }?;
+    assert_eq!([next(), next()], [(4, true, Some(2)), (5, true, Some(3))]);
+    assert_eq!(shared, batch[..]);
     Ok(())
 }
 
