@@ -131,11 +131,12 @@ func readsOf(request *kmsg.FetchRequest) (reads []slipstream.ReadRequest) {
 	for _, topic := range request.Topics {
 		for _, wanted := range topic.Partitions {
 			reads = append(reads, slipstream.ReadRequest{
-				Partition:     slipstream.Partition{Topic: topic.Topic, Index: wanted.Partition},
-				Offset:        wanted.FetchOffset,
-				BytesMax:      int(wanted.PartitionMaxBytes),
-				ReadCommitted: request.IsolationLevel == readCommitted,
-				LeaderEpoch:   wanted.CurrentLeaderEpoch,
+				Partition:       slipstream.Partition{Topic: topic.Topic, Index: wanted.Partition},
+				Offset:          wanted.FetchOffset,
+				BytesMax:        max(1, int(wanted.PartitionMaxBytes)), // a client's 0 does not ask for the default
+				ReadUncommitted: request.IsolationLevel != readCommitted,
+				LeaderEpoch:     new(wanted.CurrentLeaderEpoch),
+				LeaderOnly:      true,
 			})
 		}
 	}

@@ -74,7 +74,7 @@ func (f *fixture) expect(got, want any) {
 func (f *fixture) write(index int32, value string, producer *slipstream.BatchProducer) int32 {
 	batch, err := slipstream.MakeBatch([]slipstream.Record{{Value: []byte(value)}}, producer)
 	f.must(err)
-	request := slipstream.AppendRequest{Partition: orders(index), Batch: batch, AcksAll: true}
+	request := slipstream.AppendRequest{Partition: orders(index), Batch: batch}
 	if producer != nil {
 		request.TransactionalID = new("shop")
 	}
@@ -242,6 +242,37 @@ func TestPartitionsTakeTurnsInAFullResponse(t *testing.T) {
 		f.expect(c.want(0, 1).fetch(forEver), "1:a..2")
 		f.expect(c.want(1, 1).fetch(forEver), "2:a..2")
 		f.expect(c.want(2, 1).fetch(forEver), "0:b..2")
+	})
+}
+
+func TestAPartitionLimitOfZeroIsNotTheDefault(t *testing.T) {
+	f := newFixture(t)
+	f.write(0, "a", nil)
+	f.write(0, "b", nil)
+	c := f.newConsumer().want(0, 0)
+	c.Topics[0].Partitions[0].PartitionMaxBytes = 0
+	f.expect(c.fetch(0), "0:a..2")
+}
+
+func TestARepeatedLeaderEpochCausesNoRead(t *testing.T) {
+	f := newFixture(t)
+	c := f.inSession()
+	f.all.byID[c.SessionID].refreshAt = time.Now().Add(time.Hour)
+	before := f.reads()
+	f.expect(c.want(0, 0).fetch(0), "")
+	f.expect(f.reads(), before)
+}
+
+func TestTheClientChoosesItsIsolationLevel(t *testing.T) {
+	inBothSizes(t, func(f *fixture) {
+		f.write(0, "t", &slipstream.BatchProducer{ID: 7, Transactional: true})
+		for level, fetched := range []string{"0:t..1", readCommitted: "0:..1"} {
+			for _, sessionEpoch := range []int32{openingEpoch, closingEpoch} {
+				c := f.newConsumer()
+				c.IsolationLevel, c.SessionEpoch = int8(level), sessionEpoch
+				f.expect(c.want(0, 0).fetch(0), fetched)
+			}
+		}
 	})
 }
 

@@ -38,14 +38,20 @@ func main() {
 	replication := flag.String("replication", "", "IP:PORT where followers fetch (default: a free port of the IP for clients)")
 	controllers := flag.String("controller", "127.0.0.1:9190", "the -rpc of each controller, with commas")
 	dir := flag.String("dir", "", "log dir (required)")
+	plaintext := flag.Bool("plaintext", false, cluster.PlaintextUsage)
 	flag.Parse()
 	if *id < 1 || *id > cluster.BrokerIDMax || *dir == "" || flag.NArg() > 0 {
 		flag.Usage()
 		os.Exit(2)
 	}
 
-	clients, err := net.Listen("tcp", *listen)
+	clients, err := cluster.Listen(*listen, *plaintext)
 	exitOn(err)
+	properties := ""
+	if *plaintext {
+		properties = "security.protocol=PLAINTEXT"
+	}
+
 	b := &broker{}
 	b.member, err = slipstream.OpenMember(slipstream.MemberOptions{
 		ClientAddress: clients.Addr().String(),
@@ -55,7 +61,7 @@ func main() {
 			ClusterID:          cluster.ID,
 			LogDir:             *dir,
 			Listen:             cmp.Or(*replication, net.JoinHostPort(clients.Addr().(*net.TCPAddr).IP.String(), "0")),
-			Properties:         "min.insync.replicas=" + cluster.MinISR,
+			Properties:         properties,
 			OnNotice:           func(notice slipstream.Notice) { log.Print(notice.Message) },
 			OnReadable:         b.sessions.onReadable,
 			OnTransactionCheck: func(check slipstream.TransactionCheck) { go b.checkTransaction(check) },

@@ -38,13 +38,18 @@ func (b *broker) produce(request *kmsg.ProduceRequest) (kmsg.Response, error) {
 
 // appendAll returns a result for each partition, in the order of the request.
 func (b *broker) appendAll(request *kmsg.ProduceRequest) []slipstream.AppendResult {
+	acks := slipstream.AcksAll
+	if request.Acks != -1 {
+		acks = slipstream.AcksLeader
+	}
+
 	var appends []slipstream.AppendRequest
 	for _, topic := range request.Topics {
 		for _, produced := range topic.Partitions {
 			appends = append(appends, slipstream.AppendRequest{
 				Partition:       slipstream.Partition{Topic: topic.Topic, Index: produced.Partition},
 				Batch:           produced.Records,
-				AcksAll:         request.Acks == -1,
+				Acks:            acks,
 				TimeoutMillis:   max(1, request.TimeoutMillis), // a client's 0 does not ask for the default
 				TransactionalID: request.TransactionID,
 				Version:         request.Version,

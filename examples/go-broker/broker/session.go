@@ -54,7 +54,8 @@ func (s *session) wakeFetch() {
 }
 
 func (s *session) add(partition slipstream.Partition) *sessionPartition {
-	p := &sessionPartition{session: s, read: slipstream.ReadRequest{Partition: partition}, sent: offsets{-1, -1, -1}}
+	read := slipstream.ReadRequest{Partition: partition, LeaderEpoch: new(int32(slipstream.NoEpoch))}
+	p := &sessionPartition{session: s, read: read, sent: offsets{-1, -1, -1}}
 	s.partitions[partition] = p
 	p.goLast()
 	p.markStale()
@@ -96,7 +97,7 @@ func (s *session) takePending() (taken []*sessionPartition, reads []slipstream.R
 	reads = make([]slipstream.ReadRequest, len(taken))
 	for i, p := range taken {
 		reads[i] = p.read
-		reads[i].ReadCommitted = s.readCommitted
+		reads[i].ReadUncommitted = !s.readCommitted
 	}
 	return taken, reads
 }
@@ -118,7 +119,7 @@ func (p *sessionPartition) markStale() {
 }
 
 func (p *sessionPartition) setRead(read slipstream.ReadRequest) {
-	p.isStale = p.isStale || read.LeaderEpoch != p.read.LeaderEpoch
+	p.isStale = p.isStale || *read.LeaderEpoch != *p.read.LeaderEpoch
 	p.read = read
 	p.markPending()
 }

@@ -3,6 +3,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"fmt"
 	"net"
 	"time"
 
@@ -13,11 +14,24 @@ import (
 const (
 	// ID names the cluster in its log dirs and in its store.
 	ID = "go-broker"
-	// MinISR is the default for min.insync.replicas.
-	MinISR = "2"
 	// SessionTimeout is the silence after which a broker is dead.
 	SessionTimeout = 3 * time.Second
 )
+
+// PlaintextUsage explains the flag -plaintext.
+const PlaintextUsage = "allow addresses beyond loopback, although there is no TLS and no authentication"
+
+// Listen refuses an address beyond loopback, unless the user has asked for plaintext.
+func Listen(address string, plaintext bool) (net.Listener, error) {
+	resolved, err := net.ResolveTCPAddr("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	if !plaintext && !resolved.IP.IsLoopback() {
+		return nil, fmt.Errorf("everybody who reaches %s could read and write; add -plaintext if you trust the network", address)
+	}
+	return net.Listen("tcp", resolved.String())
+}
 
 // linkTimeout leaves a broker the time to reach the next controller.
 const linkTimeout = SessionTimeout * 2 / 3

@@ -25,11 +25,7 @@ type Controller struct {
 func openController(store Store) *Controller {
 	pieces, err := store.Pieces()
 	resignOn(err)
-	loaded, err := slipstream.LoadCluster(slipstream.ClusterOptions{
-		ClusterID:      cluster.ID,
-		SessionTimeout: cluster.SessionTimeout,
-		TopicDefaults:  slipstream.Settings{"min.insync.replicas": cluster.MinISR},
-	}, pieces)
+	loaded, err := slipstream.LoadCluster(slipstream.ClusterOptions{ClusterID: cluster.ID, SessionTimeout: cluster.SessionTimeout}, pieces)
 	exitOn(err)
 
 	c := &Controller{Cluster: loaded, store: store, reported: make(chan struct{}, 1)}

@@ -20,6 +20,7 @@ func main() {
 	listenRPC := flag.String("rpc", "127.0.0.1:9190", "IP:PORT for brokers")
 	dir := flag.String("dir", "", "directory for the state of the cluster and its transactions")
 	etcd := flag.String("etcd", "", "URLs of etcd, with commas, to keep that state there; give either this or -dir")
+	plaintext := flag.Bool("plaintext", false, cluster.PlaintextUsage)
 	flag.Parse()
 	if (*dir == "") == (*etcd == "") || flag.NArg() > 0 {
 		flag.Usage()
@@ -32,9 +33,9 @@ func main() {
 	controller := openController(store)
 	coordinator := openCoordinator(store, &controller.View)
 
-	clients, err := net.Listen("tcp", *listen)
+	clients, err := cluster.Listen(*listen, *plaintext)
 	exitOn(err)
-	brokers, err := net.Listen("tcp", *listenRPC)
+	brokers, err := cluster.Listen(*listenRPC, *plaintext)
 	exitOn(err)
 	address := clients.Addr().String()
 

@@ -1,0 +1,19 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOnlyLoopbackIsAllowedWithoutPlaintext(t *testing.T) {
+	for _, address := range []string{":0", "0.0.0.0:0", "[::]:0"} {
+		if _, err := Listen(address, false); err == nil || !strings.Contains(err.Error(), "-plaintext") {
+			t.Errorf("%s: got %v", address, err)
+		}
+	}
+	listener, err := Listen("127.0.0.1:0", false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = listener.Close()
+}
