@@ -45,7 +45,7 @@ class CAdoption : public ::testing::Test {
     return BatchOf({value}, &producer);
   }
   static std::string CommittedFrom(const Broker& broker, int64_t offset) {
-    return CommittedValuesOf(*broker.Read({.flags = SLIPSTREAM_READ_COMMITTED, .offset = offset})->fetched);
+    return ValuesOf(*broker.Read({.offset = offset}));
   }
 
   Directory copy_;

@@ -14,8 +14,8 @@ namespace {
 template <class Struct, size_t kBytes>
 constexpr bool kHasLayout = sizeof(Struct) == kBytes && std::has_unique_object_representations_v<Struct>;
 static_assert(kHasLayout<slipstream_error, 1024> && kHasLayout<slipstream_partition, 256>);
-static_assert(kHasLayout<slipstream_state, 820> && kHasLayout<slipstream_isr_change, 672>);
-static_assert(kHasLayout<slipstream_stored, 336> && kHasLayout<slipstream_counters, 152>);
+static_assert(kHasLayout<slipstream_state, 824> && kHasLayout<slipstream_isr_change, 672>);
+static_assert(kHasLayout<slipstream_stored, 336> && kHasLayout<slipstream_counters, 168>);
 static_assert(kHasLayout<slipstream_replicas_options, 56> && kHasLayout<slipstream_follower_options, 72>);
 static_assert(kHasLayout<slipstream_append_request, 304> && kHasLayout<slipstream_marker_request, 296>);
 static_assert(kHasLayout<slipstream_read_request, 320> && kHasLayout<slipstream_offset_request, 296>);
@@ -24,6 +24,8 @@ static_assert(kHasLayout<slipstream_batch_producer, 24>);
 static_assert(kHasLayout<slipstream_append_batch, 24> && kHasLayout<slipstream_read_limits, 16>);
 static_assert(kHasLayout<slipstream_cluster_options, 40> && kHasLayout<slipstream_member_options, 24>);
 static_assert(kHasLayout<slipstream_new_topic, 56> && kHasLayout<slipstream_setting, 16>);
+static_assert(kHasLayout<slipstream_table_options, 280> && kHasLayout<slipstream_key_range, 40>);
+static_assert(kHasLayout<slipstream_table_progress, 32>);
 
 // Calls the function once for each pointer, with NULL in its place. `optional`: a bit for each that may be NULL.
 template <class... Parameters>
@@ -57,6 +59,8 @@ void ForEachCallOf(slipstream_replicas* handle, const Visit& visit) {
   slipstream_stored_list* stored = nullptr;
   slipstream_producer_list* producers = nullptr;
   slipstream_partition_list* partitions = nullptr;
+  const slipstream_table_options of_table = {.size = sizeof of_table, .partition = kOrders};
+  slipstream_table* table = nullptr;
   const char* text = nullptr;
   size_t count = 0;
   int small = 0;
@@ -108,6 +112,7 @@ void ForEachCallOf(slipstream_replicas* handle, const Visit& visit) {
   VISIT(0, slipstream_replicas_delete_records_confirmed, handle, &kOrders, 0, 0, &large);
   VISIT(0, slipstream_replicas_begin_delete_records_confirmed, handle, 0, &kOrders, 0, 0);
   VISIT(0, slipstream_replicas_unwritable, handle, &partitions);
+  VISIT(0, slipstream_table_open, handle, &of_table, &table);
   VISIT(0, slipstream_replicas_close, handle);
 }
 
@@ -131,6 +136,25 @@ void ForEachCallOf(slipstream_follower* handle, const Visit& visit) {
   VISIT(0, slipstream_follower_begin_describe_source, handle, 0);
   VISIT(0, slipstream_follower_stop, handle);
   VISIT(0, slipstream_follower_close, handle);
+}
+
+template <class Visit>
+void ForEachCallOf(slipstream_table* handle, const Visit& visit) {
+  const slipstream_key_range range = {.size = sizeof range};
+  slipstream_table_progress progress = {.size = sizeof progress};
+  slipstream_bytes* value = nullptr;
+  slipstream_entry_list* entries = nullptr;
+  int32_t epoch = 0;
+  VISIT(0, slipstream_table_get, handle, "key", 3, 0, &value);
+  VISIT(0, slipstream_table_scan, handle, &range, 0, &entries);
+  VISIT(0, slipstream_table_peek, handle, "key", 3, &value);
+  VISIT(0, slipstream_table_peek_scan, handle, &range, &entries);
+  VISIT(0, slipstream_table_wait_for, handle, 0, 0);
+  VISIT(0, slipstream_table_barrier, handle, 0, &epoch);
+  VISIT(0, slipstream_table_begin_wait_for, handle, 0, 0, 0);
+  VISIT(0, slipstream_table_begin_barrier, handle, 0, 0);
+  VISIT(0, slipstream_table_describe, handle, &progress);
+  VISIT(0, slipstream_table_close, handle);
 }
 
 constexpr auto kExpectNullIsRefused = [](auto... all) { ExpectNullIsRefused(all...); };
@@ -166,6 +190,41 @@ TEST(CArguments, FollowerRefusesNullAndCallsAfterClose) {
   DropEvents(follower, slipstream_follower_poll);
   ForEachCallOf(follower, kExpectClosed);
   slipstream_follower_free(follower);
+}
+
+TEST(CArguments, TableRefusesNullAndCallsAfterEitherClose) {
+  const slipstream_table_options options = {.size = sizeof options, .partition = kOrders};
+  for (const bool closes_replicas : {false, true}) {
+    const Broker broker;
+    slipstream_table* table = nullptr;
+    MUST(slipstream_table_open(broker.handle, &options, &table, &error));
+    ForEachCallOf(table, kExpectNullIsRefused);
+    MUST(closes_replicas ? slipstream_replicas_close(broker.handle, &error) : slipstream_table_close(table, &error));
+    ForEachCallOf(table, kExpectClosed);
+    slipstream_table_free(table);
+  }
+}
+
+TEST(CArguments, TableRefusesWrongValues) {
+  constexpr slipstream_code kInvalid = SLIPSTREAM_INVALID_ARGUMENT;
+  const Broker broker;
+  slipstream_table* table = nullptr;
+  const auto open = [&](slipstream_table_options options) {
+    options.size = sizeof options;
+    return slipstream_table_open(broker.handle, &options, &table, &error);
+  };
+  EXPECT_ERROR(open({.flags = 2, .partition = kOrders}), kInvalid, "flags");
+  EXPECT_ERROR(open({.partition = {"orders", -1}}), kInvalid, "index");
+  MUST(open({.partition = kOrders}));
+
+  const slipstream_key_range without_size = {},
+                             without_prefix = {.size = sizeof without_prefix, .prefix = {nullptr, 1}};
+  slipstream_entry_list* entries = nullptr;
+  EXPECT_ERROR(slipstream_table_peek_scan(table, &without_size, &entries, &error), kInvalid, "sizeof");
+  EXPECT_ERROR(slipstream_table_peek_scan(table, &without_prefix, &entries, &error), kInvalid, "prefix.data is NULL");
+  EXPECT_ERROR(slipstream_table_wait_for(table, 0, -1, &error), kInvalid, "timeout_ms");
+  EXPECT_ERROR(slipstream_table_begin_barrier(table, 0, -1, &error), kInvalid, "timeout_ms");
+  slipstream_table_free(table);
 }
 
 TEST(CArguments, MemberRefusesNullAndCallsAfterClose) {
@@ -217,7 +276,7 @@ TEST(CArguments, ClusterAndViewRefuseNull) {
   VISIT(0, slipstream_cluster_take_notices, cluster, &texts);
   VISIT(0, slipstream_cluster_is_applied, cluster, 1, &flag);
   VISIT(0, slipstream_cluster_create_topic, cluster, &new_topic);
-  VISIT(0, slipstream_cluster_configure_topic, cluster, "orders", &setting, 1);
+  VISIT(0, slipstream_cluster_alter_topic, cluster, "orders", &setting, 1);
   VISIT(0, slipstream_cluster_widen_topic, cluster, "orders", 2);
   VISIT(0, slipstream_cluster_delete_topic, cluster, "orders");
   VISIT(0, slipstream_cluster_reassign, cluster, &kOrders, &ids, -1);
@@ -246,6 +305,8 @@ TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
   const slipstream_aborted_range aborted = {};
   const slipstream_replicas_options of_replicas = {.size = sizeof of_replicas};
   const slipstream_follower_options of_follower = {.size = sizeof of_follower};
+  const slipstream_event event = {.size = sizeof event};
+  const slipstream_batches no_batches = {.size = sizeof no_batches};
   const int32_t alive[] = {1};
   slipstream_ids ids{};
   slipstream_replicas* replicas = nullptr;
@@ -275,11 +336,12 @@ TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
   VISIT(1 << 1 | 1 << 6, slipstream_controller_elect_unclean_after, &state, nullptr, &log, 1, alive, 1, &flag);
   VISIT(0, slipstream_batch_make, &record, 1, &batches);
   VISIT(0, slipstream_batch_make_for, &producer, &record, 1, &batches);
-  VISIT(0, slipstream_reader_new, "batch", 5, 0, &reader);
+  VISIT(0, slipstream_reader_of_event, &event, &reader);
+  VISIT(0, slipstream_reader_of_batches, &no_batches, &reader);
   VISIT(0, slipstream_reader_new_committed, "batch", 5, 0, &aborted, 1, &reader);
   VISIT(1 << 2, slipstream_controller_create_from_copy, &state, &log, &flag);
   VISIT(0, slipstream_replicas_adopt_copy, &of_replicas, "source");
-  MUST(slipstream_reader_new(nullptr, 0, 0, &reader, &error));
+  MUST(slipstream_reader_new_committed(nullptr, 0, 0, nullptr, 0, &reader, &error));
   VISIT(0, slipstream_reader_next, reader, &next);
   slipstream_free(reader);
   EXPECT_ERROR(slipstream_replicas_open(&of_replicas, &replicas, &error), SLIPSTREAM_INVALID_ARGUMENT, "cluster_id");
@@ -288,6 +350,7 @@ TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
   slipstream_events_free(nullptr, 1);
   slipstream_replicas_free(nullptr);
   slipstream_follower_free(nullptr);
+  slipstream_table_free(nullptr);
 }
 
 TEST(CArguments, WrongSizesAndFlagsAreRefused) {

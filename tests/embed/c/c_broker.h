@@ -99,15 +99,19 @@ inline std::string ValuesOf(slipstream_reader* made) {
     values.append(static_cast<const char*>(record->value.data), record->value.length);
   }
 }
-inline std::string ValuesOf(const uint8_t* batches, size_t length) {
+inline std::string ValuesOf(const Bytes& batches) {
   slipstream_reader* made = nullptr;
-  MUST(slipstream_reader_new(batches, length, 0, &made, &error));
+  MUST(slipstream_reader_new_committed(batches.data(), batches.size(), 0, nullptr, 0, &made, &error));
   return ValuesOf(made);
 }
-inline std::string CommittedValuesOf(const slipstream_fetched& fetched) {
+inline std::string ValuesOf(const slipstream_batches& batches) {
   slipstream_reader* made = nullptr;
-  MUST(slipstream_reader_new_committed(fetched.batches, fetched.length, 0, fetched.aborted, fetched.aborted_count,
-                                       &made, &error));
+  MUST(slipstream_reader_of_batches(&batches, &made, &error));
+  return ValuesOf(made);
+}
+inline std::string ValuesOf(const slipstream_event& event) {
+  slipstream_reader* made = nullptr;
+  MUST(slipstream_reader_of_event(&event, &made, &error));
   return ValuesOf(made);
 }
 

@@ -104,6 +104,13 @@ class CCluster : public ::testing::Test {
     MUST(slipstream_member_phase(members_[id].handle, &phase, &error));
     return phase;
   }
+  Owned<slipstream_topic> Orders() {
+    const slipstream_view* view = nullptr;
+    slipstream_topic* topic = nullptr;
+    MUST(slipstream_cluster_view(cluster_, &view, &error));
+    MUST(slipstream_view_describe_topic(view, "orders", &topic, &error));
+    return Owned<slipstream_topic>(topic);
+  }
 
   std::map<int64_t, std::string> store_;
   slipstream_cluster* cluster_ = nullptr;
@@ -112,6 +119,9 @@ class CCluster : public ::testing::Test {
 };
 
 TEST_F(CCluster, RecordsOutliveTheirLeaderAndTheController) {
+  const slipstream_setting one_copy = {"min.insync.replicas", "1"};  // the survivor commits alone
+  MUST(slipstream_cluster_alter_topic(cluster_, "orders", &one_copy, 1, &error));
+
   const Bytes batch = BatchOf({"a", "b"});
   const slipstream_append_request append = {.size = sizeof append, .tag = 1, .partition = kOrders};
   MUST(slipstream_replicas_append(members_[1].handle, &append, batch.data(), batch.size(), nullptr, &error));
@@ -125,7 +135,7 @@ TEST_F(CCluster, RecordsOutliveTheirLeaderAndTheController) {
 
   WaitUntil([&] { return ReadFrom(2)->fetched->knows_end == 1; });
   const Owned<slipstream_event> read = ReadFrom(2);
-  EXPECT_EQ(ValuesOf(read->fetched->batches, read->fetched->length), "ab");
+  EXPECT_EQ(ValuesOf(*read), "ab");
 }
 
 TEST_F(CCluster, ClusterAndMemberDescribeTheSame) {
@@ -151,6 +161,33 @@ TEST_F(CCluster, ClusterAndMemberDescribeTheSame) {
     EXPECT_EQ(topic->partitions[0]->state->isr.count, 2U);
     slipstream_free(topic);
   }
+}
+
+TEST_F(CCluster, AlterTopicChangesOnlyWhatItNames) {
+  const auto settings_after = [&](slipstream_setting change) {
+    MUST(slipstream_cluster_alter_topic(cluster_, "orders", &change, 1, &error));
+    StoreAndReply();
+    std::string text;
+    for (const auto topic = Orders(); const auto& [name, value] : std::span(topic->settings, topic->setting_count))
+      text += std::string(name) + "=" + value + ";";
+    return text;
+  };
+  EXPECT_EQ(settings_after({"segment.ms", "60000"}), "retention.ms=3600000;segment.ms=60000;");
+  EXPECT_EQ(settings_after({"retention.ms", nullptr}), "segment.ms=60000;");
+}
+
+TEST_F(CCluster, ReplicaIsUnfitWhileItsTableIsRefused) {
+  const slipstream_table_options options = {.size = sizeof options, .partition = kOrders};  // which deletes by age
+  slipstream_table* table = nullptr;
+  MUST(slipstream_table_open(members_[2].handle, &options, &table, &error));
+  RunUntil([&] { return Orders()->partitions[0]->unfit.count == 1; });
+  EXPECT_EQ(Orders()->partitions[0]->unfit.ids[0], 2);
+  EXPECT_ERROR(slipstream_table_wait_for(table, 0, kPatienceMs, &error), SLIPSTREAM_REFUSED, "orders");
+
+  const slipstream_setting compacted = {"cleanup.policy", "compact"};
+  MUST(slipstream_cluster_alter_topic(cluster_, "orders", &compacted, 1, &error));
+  RunUntil([&] { return Orders()->partitions[0]->unfit.count == 0; });
+  slipstream_table_free(table);
 }
 
 TEST_F(CCluster, WrongValuesAreRefused) {

@@ -35,7 +35,7 @@ class CFollower : public ::testing::Test {
   std::string ValuesUpTo(int64_t end) {
     for (std::string values;;) {
       const auto event = Next(SLIPSTREAM_EVENT_DELIVERY);
-      values += ValuesOf(event->delivery->batches, event->delivery->length);
+      values += ValuesOf(*event);
       position_ = event->delivery->position;
       if (event->delivery->next_offset >= end) return values;
     }
@@ -63,11 +63,30 @@ TEST_F(CFollower, CopiesIntoALogDir) {
   slipstream_batches* read = nullptr;
   MUST(slipstream_follower_read(follower_, &kOrders, 0, 1, &read, &error));
   const Owned<slipstream_batches> batches(read);
-  EXPECT_EQ(ValuesOf(batches->bytes, batches->length), "ab");
+  EXPECT_EQ(ValuesOf(*batches), "ab");
   EXPECT_ERROR(slipstream_follower_read(follower_, &kOrders, 3, 1, &read, &error), SLIPSTREAM_OUT_OF_RANGE, "");
   EXPECT_EQ(read, nullptr);
   MUST(slipstream_follower_stop(follower_, &error));
   while (Next(SLIPSTREAM_EVENT_NOTICE)->notice->about != SLIPSTREAM_ABOUT_END) continue;
+}
+
+TEST_F(CFollower, ReadsOnlyCommittedRecords) {
+  source_.Append(BatchOf({"a", "b"}));
+  source_.Append(InTransaction(BatchOf({"X"}), 1, 0), "aborted");
+  source_.EndTransaction(1, 0);
+  source_.Append(BatchOf({"c"}));
+  source_.Append(InTransaction(BatchOf({"Y"}), 2, 0), "open");
+  MUST(Start({.log_dirs = directory_.path()}));
+  MUST(slipstream_follower_wait_until_caught_up(follower_, kPatienceMs, &error));
+
+  slipstream_batches* read = nullptr;
+  MUST(slipstream_follower_read(follower_, &kOrders, 0, 1 << 20, &read, &error));
+  const Owned<slipstream_batches> batches(read);
+  EXPECT_EQ(ValuesOf(*batches), "abc");
+  EXPECT_EQ(batches->next_offset, 5);
+
+  MUST(slipstream_follower_begin_read(follower_, 1, &kOrders, 1, 1 << 20, &error));
+  EXPECT_EQ(ValuesOf(*Next(SLIPSTREAM_EVENT_DONE)->batches), "bc");
 }
 
 TEST_F(CFollower, RelativeLogDirStaysWhereItWasOpened) {
@@ -152,7 +171,7 @@ TEST_F(CFollower, WaitsUntilEventsAreFreed) {
   MUST(Start({.buffer_bytes = 1}));
   held = Next(SLIPSTREAM_EVENT_DELIVERY);
   slipstream_follower_free(std::exchange(follower_, nullptr));
-  EXPECT_EQ(std::ssize(ValuesOf(held->delivery->batches, held->delivery->length)), delivered * std::ssize(value));
+  EXPECT_EQ(std::ssize(ValuesOf(*held)), delivered * std::ssize(value));
 }
 
 TEST_F(CFollower, GapStopsThePartition) {

@@ -55,7 +55,7 @@ TEST(CIdlePartitions, CostAReadNoAllocation) {
     MUST(slipstream_replicas_become(broker->handle, states.data(), states.size(), nullptr, &error));
 
   for (const Broker* const broker : {&leader, &follower}) {
-    for (const uint32_t flags : {0, +SLIPSTREAM_READ_COMMITTED, +SLIPSTREAM_AS_REGION}) {
+    for (const uint32_t flags : {0U, SLIPSTREAM_READ_UNCOMMITTED, uint32_t{SLIPSTREAM_AS_REGION}}) {
       const size_t of_few = AllocationsOfReadAll(*broker, kFew, flags);
       EXPECT_GT(of_few, 0U);
       EXPECT_LT(AllocationsOfReadAll(*broker, kMany, flags), of_few + (kMany - kFew) / 4)

@@ -51,7 +51,7 @@ TEST_F(CManyPartitions, ReadsShareTheirLimits) {
   for (size_t i = 0; i < kCount; ++i) {
     const auto event = broker_.Next(SLIPSTREAM_EVENT_FETCHED);
     EXPECT_EQ(event->tag, 20 + i);
-    if (event->fetched->length > 0) values += ValuesOf(event->fetched->batches, event->fetched->length);
+    if (event->fetched->length > 0) values += ValuesOf(*event);
   }
   EXPECT_EQ(values, "aa");
 }
@@ -84,7 +84,7 @@ TEST_F(CManyPartitions, AnEventOutlivesTheOthersOfItsCall) {
   MUST(ReadAll());
   EXPECT_EQ(broker_.Next(SLIPSTREAM_EVENT_FETCHED)->tag, 0U);
   EXPECT_EQ(kept->tag, 21U);
-  EXPECT_EQ(ValuesOf(kept->fetched->batches, kept->fetched->length), "a");
+  EXPECT_EQ(ValuesOf(*kept), "a");
 }
 
 TEST_F(CManyPartitions, OnlyChosenPartitionsAreReadable) {

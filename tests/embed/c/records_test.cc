@@ -24,6 +24,36 @@ TEST(CRecords, RepeatedBatchOfAProducerIsAppendedOnce) {
   EXPECT_EQ(broker.Read({})->fetched->high_watermark, 2);
 }
 
+TEST(CRecords, ReaderOfAnEventHasOnlyCommittedRecordsByDefault) {
+  const Broker broker;
+  broker.Become(StateOf({1, {1}}));
+  broker.Append(BatchOf({"a", "b"}));
+  broker.Append(InTransaction(BatchOf({"X"}), 1, 0), "aborted");
+  broker.EndTransaction(1, 0);
+  broker.Append(BatchOf({"c"}));
+  broker.Append(InTransaction(BatchOf({"Y"}), 2, 0), "open");
+
+  EXPECT_EQ(ValuesOf(*broker.Read({})), "abc");
+  EXPECT_EQ(ValuesOf(*broker.Read({.offset = 1})), "bc");
+  EXPECT_EQ(ValuesOf(*broker.Read({.flags = SLIPSTREAM_READ_UNCOMMITTED})), "abXcY");
+
+  for (const auto& [flags, end] : {std::pair(0U, 5), {SLIPSTREAM_READ_UNCOMMITTED, 6}}) {
+    const slipstream_offset_request latest = {
+        .size = sizeof latest, .flags = flags, .partition = kOrders, .timestamp = SLIPSTREAM_LATEST};
+    slipstream_listed_offset listed = {.size = sizeof listed};
+    MUST(slipstream_replicas_list_offset(broker.handle, &latest, &listed, &error));
+    EXPECT_EQ(listed.offset, end);
+  }
+}
+
+TEST(CRecords, EventWithoutBatchesHasNoReader) {
+  const Broker broker;
+  broker.Become(StateOf({1, {1}}));
+  slipstream_reader* reader = nullptr;
+  for (const auto& event : {broker.Append(BatchOf({"a"})), broker.Read({.flags = SLIPSTREAM_AS_REGION})})
+    EXPECT_ERROR(slipstream_reader_of_event(event.get(), &reader, &error), SLIPSTREAM_INVALID_ARGUMENT, "no batches");
+}
+
 TEST(CRecords, HeadersAreWritten) {
   slipstream_header headers[] = {{{"trace", 5}, {"1", 1}}, {{"", 0}, {nullptr, 0}}};
   const slipstream_record record = {.size = sizeof record, .header_count = 2, .headers = headers};
@@ -31,7 +61,7 @@ TEST(CRecords, HeadersAreWritten) {
   MUST(slipstream_batch_make(&record, 1, &made, &error));
   const Owned<slipstream_batches> batch(made);
   slipstream_reader* opened = nullptr;
-  MUST(slipstream_reader_new(batch->bytes, batch->length, 0, &opened, &error));
+  MUST(slipstream_reader_of_batches(made, &opened, &error));
   const Owned<slipstream_reader> reader(opened);
   const slipstream_record* read = nullptr;
   MUST(slipstream_reader_next(opened, &read, &error));

@@ -57,7 +57,7 @@ TEST(CReplicas, FollowerJoinsTheIsrAndGetsRecords) {
   EXPECT_STREQ(follower.Next(SLIPSTREAM_EVENT_READABLE)->partitions[0].topic, "orders");
   const auto read = follower.Read({.tag = 5, .wait_ms = kPatienceMs});
   EXPECT_EQ(read->tag, 5U);
-  EXPECT_EQ(ValuesOf(read->fetched->batches, read->fetched->length), "ab");
+  EXPECT_EQ(ValuesOf(*read), "ab");
   EXPECT_EQ(follower.Read({.flags = SLIPSTREAM_LEADER_ONLY})->code, SLIPSTREAM_NOT_LEADER);
 
   slipstream_replica_list* listed = nullptr;
@@ -69,19 +69,19 @@ TEST(CReplicas, FollowerJoinsTheIsrAndGetsRecords) {
   EXPECT_EQ(list->items[0]->follower_ends[1], 2);
 }
 
-TEST(CReplicas, BatchIsCopiedUnlessBorrowed) {
+TEST(CReplicas, BatchStaysUnchangedAlsoIfBorrowed) {
   const Broker broker;
   broker.Become(StateOf({1, {1}}));
   broker.BeginAppend(BatchOf({"a"}));  // which is gone before the event
   EXPECT_EQ(broker.Next(SLIPSTREAM_EVENT_APPENDED)->code, SLIPSTREAM_OK);
-  Bytes batch = BatchOf({"b"});
+  const Bytes batch = BatchOf({"b"}), before = batch;
   EXPECT_EQ(broker.Append(batch)->appended->offset, 1);
-  EXPECT_EQ(batch[7], 0);  // the last byte of its offset
   const slipstream_append_request request = {
       .size = sizeof request, .flags = SLIPSTREAM_BORROW | SLIPSTREAM_FLUSH, .partition = kOrders};
   MUST(slipstream_replicas_append(broker.handle, &request, batch.data(), batch.size(), nullptr, &error));
   EXPECT_EQ(broker.Next(SLIPSTREAM_EVENT_APPENDED)->appended->offset, 2);
-  EXPECT_EQ(batch[7], 2);
+  EXPECT_EQ(batch, before);
+  EXPECT_EQ(ValuesOf(*broker.Read({.offset = 2})), "b");
 }
 
 TEST(CReplicas, TransactionIsCheckedAndAborted) {
@@ -97,7 +97,7 @@ TEST(CReplicas, TransactionIsCheckedAndAborted) {
   const auto skipped = broker.Append(InTransaction(BatchOf({"b"}), 42, 5), "payments");
   EXPECT_EQ(skipped->kafka_error, 45) << skipped->message;  // OUT_OF_ORDER_SEQUENCE_NUMBER
   EXPECT_STRNE(skipped->message, "");
-  EXPECT_EQ(broker.Read({.flags = SLIPSTREAM_READ_COMMITTED})->fetched->length, 0U);
+  EXPECT_EQ(broker.Read({})->fetched->length, 0U);
   slipstream_producer_list* listed = nullptr;
   MUST(slipstream_replicas_producers(broker.handle, &kOrders, &listed, &error));
   const Owned<slipstream_producer_list> producers(listed);
@@ -105,7 +105,7 @@ TEST(CReplicas, TransactionIsCheckedAndAborted) {
   EXPECT_EQ(producers->items[0]->transaction_start, 0);
 
   EXPECT_EQ(broker.EndTransaction(42, 0)->tag, 9U);
-  const auto read = broker.Read({.flags = SLIPSTREAM_READ_COMMITTED});
+  const auto read = broker.Read({});
   EXPECT_EQ(read->fetched->last_stable_offset, 2);
   ASSERT_EQ(read->fetched->aborted_count, 1U);
   EXPECT_EQ(read->fetched->aborted[0].producer_id, 42);
@@ -152,7 +152,7 @@ TEST(CReplicas, RegionAndListOutliveTheHandle) {
   }
   Bytes bytes(read->fetched->length);
   ASSERT_EQ(::pread(read->fetched->descriptor, bytes.data(), bytes.size(), read->fetched->position), std::ssize(bytes));
-  EXPECT_EQ(ValuesOf(bytes.data(), bytes.size()), "ab");
+  EXPECT_EQ(ValuesOf(bytes), "ab");
   ASSERT_EQ(stored->count, 1U);
   EXPECT_EQ(stored->items[0]->log_end, 2);
   EXPECT_EQ(stored->items[0]->epoch_start_count, 1U);

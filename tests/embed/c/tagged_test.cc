@@ -44,8 +44,10 @@ TEST(CTagged, EventsHaveWhatTheCallsFind) {
     MUST(begun);
     return broker.Next(SLIPSTREAM_EVENT_DONE);
   };
-  const slipstream_offset_request latest = {
-      .size = sizeof latest, .partition = kOrders, .timestamp = SLIPSTREAM_LATEST};
+  const slipstream_offset_request latest = {.size = sizeof latest,
+                                            .flags = SLIPSTREAM_READ_UNCOMMITTED,
+                                            .partition = kOrders,
+                                            .timestamp = SLIPSTREAM_LATEST};
   EXPECT_EQ(done(slipstream_replicas_begin_list(handle, 0, &error))->replica_list->items[0]->log_end, 2);
   EXPECT_EQ(done(slipstream_replicas_begin_stored(handle, 0, &error))->stored_list->items[0]->log_end, 2);
   EXPECT_EQ(done(slipstream_replicas_begin_counters(handle, 0, &error))->counters->appends, 1U);
@@ -117,7 +119,7 @@ TEST(CTagged, AFollowerWaitsAndReadsWithoutItsCaller) {
   EXPECT_EQ(done(slipstream_follower_begin_progress(follower, 2, &error))->progress_list->items[0]->log_end, 2);
   const auto read = done(slipstream_follower_begin_read(follower, 3, &kOrders, 0, 1, &error));
   slipstream_follower_free(follower);
-  EXPECT_EQ(ValuesOf(read->batches->bytes, read->batches->length), "ab");
+  EXPECT_EQ(ValuesOf(*read->batches), "ab");
 }
 
 }  // namespace
