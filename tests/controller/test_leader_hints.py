@@ -19,7 +19,7 @@ def for_the_partition(fields):
 
 
 class LeaderHintsTest(ProgramTestCase):
-    leaders_per_test = True
+    leaders_per_test = leaders_sync = True
 
     def setUp(self):
         controller = self.lead("1", "--controller", *LONG_SESSIONS)

@@ -32,6 +32,7 @@ ON_OVERLAYFS = " is on overlayfs, "  # each broker says it if the tests run in a
 DEBUG_LINE = "slipstream: debug: "
 LONG_SESSIONS = "--property", "broker.session.timeout.ms=120000"  # for clusters of `lead` in which no session is to expire
 EXPIRING_SESSIONS = "--property", "broker.session.timeout.ms=6000"  # for tests that wait for a session to expire
+WITHOUT_SYNC = "--property", "flush.messages=none"  # `lead` then acknowledges from the page cache, as Kafka does
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # no program that a test starts asks for the machine's own keys
 
 
@@ -132,11 +133,13 @@ class Slipstream:
 class Lead(Slipstream):
     """A run of `slipstream lead` that listens. `address`, `port` and `client` belong to its first listener, and bypass the proxy.
 
-    With `proxy`, a TcpProxy, the broker advertises the proxy's address, and the proxy leads to the broker."""
+    With `proxy`, a TcpProxy, the broker advertises the proxy's address, and the proxy leads to the broker.
+    Most callers need only a stand-in for Kafka, so the broker gets WITHOUT_SYNC. With `syncs` it keeps its own default."""
 
-    def __init__(self, directory, log_dir, *flags, listen="127.0.0.1:0", proxy=None, seconds=60, **options):
+    def __init__(self, directory, log_dir, *flags, listen="127.0.0.1:0", proxy=None, seconds=60, syncs=False, **options):
         advertised = ("--advertise", proxy.address) if proxy else ()
-        super().__init__(directory, "lead", "--log-dir", log_dir, "--listen", listen, *advertised, *flags, **options)
+        unsynced = () if syncs else WITHOUT_SYNC
+        super().__init__(directory, "lead", "--log-dir", log_dir, "--listen", listen, *advertised, *unsynced, *flags, **options)
         try:
             self.address = self.wait_for_output(r"listening on (\S+)\n", seconds)[1]
         except BaseException:
@@ -157,6 +160,7 @@ class ProgramTestCase(unittest.TestCase):
     runs: list[Slipstream]
     work_parent = None  # where the directory is made; None: where temporary files go
     leaders_per_test = False  # True: the brokers that a test starts with lead() lie in work/TEST, and end with the test
+    leaders_sync = False  # True: they keep the default of flush.messages; see Lead
     _running_test = None
 
     @classmethod
@@ -226,7 +230,7 @@ class ProgramTestCase(unittest.TestCase):
         """Starts a broker, and waits until it listens. `log_dir` is a name in `work`, or an absolute path. `options` are those of Lead."""
         test = cls._running_test if cls.leaders_per_test else None
         parent = cls.work / test._testMethodName if test else cls.work
-        leader = Lead(cls.work, parent / log_dir, *flags, **options)
+        leader = Lead(cls.work, parent / log_dir, *flags, **{"syncs": cls.leaders_sync, **options})
         cls.runs.append(leader)
         if test:
             test.addCleanup(leader.kill)

@@ -78,7 +78,8 @@ class Case:
         self._test, self._watch, self._target, self._topic, self._absent = test, test.watch, test.target, topic, absent
         self.lead = test.lead(f"{topic}-source", seconds=PATIENCE_SECONDS)
         self._source = RetryingClient(self.lead.address)
-        self._source.create_topic(topic, PARTITIONS, {"min.insync.replicas": 2})
+        self._source.create_topic(topic, PARTITIONS, {})
+        self._source.change_setting(topic, "min.insync.replicas", 2)  # `lead` creates no topic with fewer replicas than that
         self._producer_id = next(PRODUCER_IDS) if has_producer_id else -1
         self._sequence = 0
         self._watch.until("replicas", "the coordinator is back", self._target.restore_coordinator, 1)

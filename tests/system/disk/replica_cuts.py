@@ -76,6 +76,7 @@ class ReplicaCutsTestCase(DiskTestCase):
     """Broker 1 is the controller. Each test has its own disks and producers."""
 
     disk_kind, disk_megabytes, value_bytes, settings = Disk, 64, 0, SETTINGS
+    leaders_sync = True
 
     @classmethod
     def set_up_class(cls):

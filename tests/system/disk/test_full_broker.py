@@ -11,15 +11,16 @@ from tests.system.disk.reserved_room import has_unused_room
 
 LARGE = [("key", "x" * 20_000)]
 NO_SHRINKS = ("--property", "replica.lag.time.max.ms=600000", "--property", "broker.session.timeout.ms=60000")
+ONE_COPY = ("--property", "min.insync.replicas=1")  # so that one of two brokers takes writes alone
 
 
 class FullBrokerTest(DiskTestCase):
     generate = "t:1:1M"
 
     def start_brokers(self, controllers_dir, second_dir, flags):
-        first = self.lead(controllers_dir, "--controller", *flags)
+        first = self.lead(controllers_dir, "--controller", *ONE_COPY, *flags)
         self.addCleanup(first.kill)
-        second = self.lead(second_dir, "--join", first.address, "--broker-id", 2, *flags)
+        second = self.lead(second_dir, "--join", first.address, "--broker-id", 2, *ONE_COPY, *flags)
         self.addCleanup(second.kill)
         first.wait_for_output("broker 2 is alive")
         self.brokers = {1: first, 2: second}

@@ -46,8 +46,9 @@ class OwnClusterTestCase(ProgramTestCase):
     @classmethod
     def start_broker(cls, broker):
         role = ("--controller",) if broker == 1 else ("--join", cls.address(1), "--broker-id", broker)
-        settings = [word for setting in ("min.insync.replicas=2", "num.network.threads=4", *cls.timeouts) for word in ("--property", setting)]
-        cls.brokers[broker] = cls.lead(f"broker{broker}", "--advertise", cls.address(broker), *role, *settings, listen=cls.listen_address(broker))
+        settings = [word for setting in ("num.network.threads=4", *cls.timeouts) for word in ("--property", setting)]
+        cls.brokers[broker] = cls.lead(f"broker{broker}", "--advertise", cls.address(broker), *role, *settings, listen=cls.listen_address(broker),
+                                       syncs=True)
 
     def wait_until_in_sync(self, topic, isr=None):
         """Waits until each partition has this ISR, or else all its replicas in it, and returns the leaders of that description.

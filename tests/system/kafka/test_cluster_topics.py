@@ -24,7 +24,7 @@ class ClusterTopicsTest(ProgramTestCase):
         port = free_port_range(2)
         cls.controller, cls.other = f"127.0.0.1:{port}", f"127.0.0.1:{port + 1}"
         controller = cls.start("lead", "--log-dir", cls.work / "1", "--listen", cls.controller, "--controller", "--auto-create",
-                               "--property", "broker.session.timeout.ms=1m")
+                               "--property", "broker.session.timeout.ms=1m", "--property", "default.replication.factor=2")
         cls.start("lead", "--log-dir", cls.work / "0", "--listen", cls.other, "--join", cls.controller, "--broker-id", 0)
         controller.wait_for_output("broker 0 is alive")
 

@@ -152,7 +152,7 @@ class Steps:
 class LeadTestCase(Steps, ProgramTestCase):
     """Each test has its own cluster of `lead`. The steps wait for leaders and ISRs, so a missed heartbeat only delays them."""
 
-    leaders_per_test = True
+    leaders_per_test = leaders_sync = True
     has_transactions = False
     older_broker = None
 

@@ -36,7 +36,7 @@ class JoinConsumersTest(JoinTestCase):
         # Ours reads the same, and goes on once there is more.
         reader = subprocess.Popen(
             [program(), "consume", "--bootstrap-server", self.cluster.bootstrap, "--topic", "near", "--from-beginning", "--max-messages", "260",
-             "--consumer-property", "client.rack=two"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+             "--isolation-level", "read_uncommitted", "--consumer-property", "client.rack=two"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         self.driver.produce("near", 10)
         output, _ = reader.communicate(timeout=SECONDS)
         self.assertEqual((reader.returncode, output.count(b"\n")), (EXIT_DONE, 260))

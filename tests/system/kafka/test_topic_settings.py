@@ -74,12 +74,14 @@ class TopicSettingsTest(KafkaTestCase):
         return [f"{prefix}-{number}" for number in range(len(cls.settings))]
 
     @classmethod
-    def fill(cls, driver, prefix, broker, settings=None):
-        """Makes a topic for each entry, with the same old records."""
+    def fill(cls, driver, prefix, broker, settings=None, set_later=()):
+        """Makes a topic for each entry, with the same old records. It gets the settings of `set_later` once it exists."""
         all_settings = dict(zip(cls.names(prefix), settings or cls.settings)) | {
             f"{prefix}-deleted": DELETED, f"{prefix}-compacted": COMPACTED}
         for topic, configs in all_settings.items():
-            driver.call("create_topic", topic=topic, assignment=[[broker]], configs=configs)
+            driver.call("create_topic", topic=topic, assignment=[[broker]], configs={key: configs[key] for key in configs if key not in set_later})
+            if later := {key: configs[key] for key in set_later if key in configs}:
+                driver.alter_topic(topic, **later)
             driver.produce(topic, RECORDS, size=20, keys=KEYS, first_timestamp=LONG_AGO, properties={"batch.size": "500"})
 
     @classmethod
@@ -130,7 +132,7 @@ class TopicSettingsTest(KafkaTestCase):
 
     def test_lead_keeps_what_kafka_keeps(self):
         run, driver = self.lead_with_driver("led")
-        self.fill(driver, "led", 1)
+        self.fill(driver, "led", 1, set_later=("min.insync.replicas",))  # `lead` creates no topic with fewer replicas than that
         self.wait_for_deletion(driver, "led")
         self.assert_keeps_what_kafka_keeps(driver, "led")
         self.assertEqual(run.terminate(), EXIT_DONE, str(run))

@@ -119,6 +119,6 @@ WAITING = "2 offsets wait .* transaction that is still open.* min"
      mirror=Cell("waits before the transaction", says=WAITING, status={"lag": 2, "troubles": [], "failed": 0}, has="abc"),
      backup=replace(COPIES_IT, does="copies the transaction, which a restore aborts", has="abcde!"),
      verify=IDENTICAL,
-     consume=Cell("waits before the transaction", flags=["--isolation-level", "read_committed"], says=WAITING, has="abc"))
+     consume=Cell("waits before the transaction", says=WAITING, has="abc"))
 def transaction_is_open(scene):
     scene.serve(log("abc") + batch(3, "d", in_transaction=True) + batch(4, "e"))

@@ -44,10 +44,13 @@ class Brokers:
         if len(ports) == 1:
             self.start_lead(work, {"PLAINTEXT": ports[1], **self.secured}, auto_create)
             return
+        leads = {}
         for broker, port in {1: ports[1], **ports}.items():  # the controller first
             role = ["--controller", *auto_create] if broker == 1 else ["--join", self.listen_address(ports[1]), "--broker-id", str(broker)]
-            lead = self.start_lead(work, {"PLAINTEXT": port}, role)
+            lead = leads[broker] = self.start_lead(work, {"PLAINTEXT": port}, role)
             (work / f"lead{broker}.json").write_text(json.dumps({"pid": lead.process.pid, "port": port, "command": lead.args}))  # for docker
+        for broker in ports:  # a topic needs three of them
+            leads[1].wait_for_output(f"broker {broker} is alive")
         if self.secured:
             self.start_lead(work, self.secured, auto_create)
 

@@ -56,12 +56,13 @@ class LeadThreadsTestCase(ProgramTestCase):
     def set_up_class(cls):
         cls.certificates = make_certificates(cls.work / "certificates")
 
-    def start_broker(self, threads=NETWORK_THREADS):
+    def start_broker(self, threads=NETWORK_THREADS, syncs=False):
         self.listeners = Listeners(self.certificates)
         settings = {**self.listeners.settings, "sasl.jaas.config": self.listeners.users}
         config = self.work / "lead.properties"
         config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        self.broker = self.lead("log", "--config", config, "--property", f"num.network.threads={threads}", listen=self.listeners.names)
+        self.broker = self.lead("log", "--config", config, "--property", f"num.network.threads={threads}", listen=self.listeners.names,
+                                syncs=syncs)
 
     def producer(self, topic, partition, protocol, shapes):
         connect = functools.partial(self.listeners.connect, protocol)

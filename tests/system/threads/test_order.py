@@ -28,7 +28,13 @@ class OrderTest(LeadThreadsTestCase):
         self.assertEqual(self.broker.terminate(), EXIT_DONE, str(self.broker))
 
     def test_five_requests_in_flight_keep_their_order(self):
-        self.start_broker()
+        self.check_order(syncs=False)
+
+    def test_they_keep_their_order_while_they_wait_for_syncs(self):
+        self.check_order(syncs=True)
+
+    def check_order(self, syncs):
+        self.start_broker(syncs=syncs)
         self.start_clients([batch_of(300), *3 * mixed_batches()])
 
         writes = [functools.partial(producer.write, 300) for producer in self.producers]

@@ -148,7 +148,7 @@ class HealthTest(ProgramTestCase):
         other = self.lead("two", "--join", leader.address, "--broker-id", 2)
         client = RetryingClient(leader.address)
         self.addCleanup(client.close)
-        client.create_topic("orders", 1, {}, (1, 2))
+        client.create_topic("orders", 1, {"min.insync.replicas": 1}, (1, 2))
         client.put("orders", 0, [("key", "value")])
         self.assertEqual(other.terminate(), EXIT_DONE)
         self.assertEqual(leader.terminate(), EXIT_DONE)

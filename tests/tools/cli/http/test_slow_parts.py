@@ -19,7 +19,7 @@ class SlowPartTest(SlowCopyTestCase):
 
     def test_one_slow_broker_of_the_target(self):
         proxy = self.slow_proxy()
-        controller = self.lead("first", "--controller", *LONG_SESSIONS)
+        controller = self.lead("first", "--controller", "--property", "default.replication.factor=2", *LONG_SESSIONS)
         self.target = controller.address
         self.lead("second", "--join", self.target, "--broker-id", 2, *LONG_SESSIONS, proxy=proxy)
         controller.wait_for_output("broker 2 is alive")
