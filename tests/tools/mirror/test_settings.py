@@ -1,4 +1,4 @@
-"""Topic settings at a target that refuses some, as hosted clusters do."""
+"""Which topic settings a copy gets, also at a target that refuses some, as hosted clusters do."""
 
 import itertools
 
@@ -99,3 +99,21 @@ class RefusedSettingsTest(TwoLeadersTestCase):
     def test_more_partitions_at_the_target_are_named(self):
         self.target.create("orders", 3)
         self.assert_line_of_error(self.mirror(), ["orders has 3 partitions at the target, and 1 at the source"])
+
+
+class SourceDefaultsTest(TwoLeadersTestCase):
+    def test_the_default_of_flush_messages_is_not_copied(self):
+        source = self.lead("synced", "--property", f"log.retention.ms={WEEK}", syncs=True).client
+        for topic in "plain", "chosen":
+            source.create(topic)
+        source.set("chosen", "flush.messages", 1)
+        self.assertEqual(source.all_settings("plain")["flush.messages"], "1")
+
+        config = self.work / "mm2.properties"
+        config.write_text(f"clusters=a,b\na.bootstrap.servers={source.address}\nb.bootstrap.servers={self.target.proxy.address}\n"
+                          "a->b.enabled=true\nuse.defaults.from=source\n")
+        self.check(EXIT_DONE, "mirror", "--config", config, "--until", "caught-up")
+
+        self.assertEqual(self.target.settings("a.plain")["retention.ms"], WEEK)
+        self.assertNotIn("flush.messages", self.target.settings("a.plain"))
+        self.assertEqual(self.target.settings("a.chosen")["flush.messages"], "1")

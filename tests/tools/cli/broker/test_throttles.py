@@ -1,19 +1,21 @@
 """`lead` throttles replicas by Kafka's settings, which change while it runs and outlast a restart. `scripts/compare throttle` measures the rate."""
 
+import contextlib
 import itertools
 import time
 
 from tests.support.api_keys import ALTER_PARTITION_REASSIGNMENTS, FETCH
-from tests.support.client import BROKER
+from tests.support.client import BROKER, KafkaError
 from tests.support.exchange import one_partition
 from tests.support.kafka_wire import WireClient, int8, int32, int64, request
 from tests.support.log_files import read_log
 from tests.support.messages import partitions_of
-from tests.support.program_runs import LONG_SESSIONS, ProgramTestCase, wait_until
+from tests.support.program_runs import EXIT_DONE, LONG_SESSIONS, ProgramTestCase, wait_until
 from tests.support.record_batches import record_batch
 from tests.support.retrying_client import RetryingClient
 
 ALL_BROKERS, SLOW, FAST = "", 1, 10**12
+NOT_ENOUGH_REPLICAS = 19
 BATCHES = 30  # at the slow rate one passes in 11 seconds
 BATCH = record_batch([("key", "v" * 70_000)])
 
@@ -76,3 +78,37 @@ class ThrottleTest(ProgramTestCase):
             write()
             self.assertEqual(client.topics()[topic][0].isr, [1, 2], topic)
             set_rate(FAST)
+
+    def test_a_partition_takes_writes_while_it_grows_to_three_replicas(self):
+        leader = self.lead("one", "--controller", *LONG_SESSIONS, syncs=True)
+        followers = [self.lead(str(broker), "--join", leader.address, "--broker-id", broker, *LONG_SESSIONS, syncs=True) for broker in (2, 3)]
+        for broker in (1, 2, 3):
+            leader.wait_for_output(f"broker {broker} is alive")
+
+        admin, written = self.enterContext(contextlib.closing(RetryingClient(leader.address))), itertools.count(BATCHES)
+        admin.create_topic("t", 1, {"leader.replication.throttled.replicas": "0:1"})
+        leader.client.set(ALL_BROKERS, "leader.replication.throttled.rate", SLOW, BROKER)
+        for _ in range(BATCHES):
+            admin.put_batch("t", 0, BATCH)
+
+        def write_and_describe():
+            """leader.client repeats no request, so one refusal fails the test."""
+            self.assertEqual(leader.client.put("t", 0, [("key", "value")]), next(written))
+            return leader.client.topics()["t"][0]
+
+        reassign(leader.address, "t", [1, 2, 3])
+        wait_until(lambda: write_and_describe() and all((each.log_dir / "t-0").exists() for each in followers), "the new replicas", step=0.01)
+        for _ in range(20):
+            self.assertEqual(write_and_describe(), (1, [1, 2, 3], [1]))
+
+        leader.client.set(ALL_BROKERS, "leader.replication.throttled.rate", FAST, BROKER)
+        wait_until(lambda: write_and_describe().isr == [1, 2, 3], "three replicas in sync", step=0.01)
+
+        self.assertEqual(followers[1].terminate(), EXIT_DONE)
+        wait_until(lambda: leader.client.topics()["t"][0].isr == [1, 2], "broker 3 has left the ISR")
+        admin.put("t", 0, [("key", "on two replicas")])
+
+        self.assertEqual(followers[0].terminate(), EXIT_DONE)
+        wait_until(lambda: leader.client.topics()["t"][0].isr == [1], "broker 2 has left the ISR")
+        with self.assertRaisesRegex(KafkaError, f"error code {NOT_ENOUGH_REPLICAS}$"):
+            leader.client.put("t", 0, [("key", "on one replica")])

@@ -1,2 +1,2 @@
-# `produce` with an embedded leader.
+# `produce` and `consume` with an embedded leader.
 slipstream_python_test(produce 8)
