@@ -1,8 +1,9 @@
 """Measures how long a producer with acks=all waits: two `slipstream lead` processes beside two Kafka brokers, and beside a Kafka
 broker whose follower is `slipstream join`.
 
-Each record is replicated to both processes before it is confirmed (min.insync.replicas=2). One partition gets records at a steady
-rate; the others are idle. The same producer, written in C++, measures both, from the call that sends a record to its confirmation.
+Each record is replicated to both processes before it is confirmed (min.insync.replicas=2), and neither syncs it first
+(flush.messages=none). One partition gets records at a steady rate; the others are idle.
+The same producer, written in C++, measures both, from the call that sends a record to its confirmation.
 """
 
 import argparse
@@ -28,7 +29,7 @@ from bench.compare.comparison import (
 )
 from bench.compare.joined import Joined
 from tests.support.ports import free_port_range
-from tests.support.program_runs import program, wait_until
+from tests.support.program_runs import WITHOUT_SYNC, program, wait_until
 from tests.system.kafka.kafka_cluster import Driver, KafkaCluster
 
 HEAD = ["brokers", "median, ms", "p99, ms", "records", "leader, % of a core", "follower, % of a core"]
@@ -76,7 +77,7 @@ def slipstream_phase(directory: pathlib.Path, options: argparse.Namespace, name:
     processes: list[subprocess.Popen[str]] = []
     try:
         for address, role in zip(addresses, roles):
-            args = [program(), "lead", "--log-dir", directory / f"lead{len(processes)}", "--listen", address, *role, *settings]
+            args = [program(), "lead", "--log-dir", directory / f"lead{len(processes)}", "--listen", address, *role, *WITHOUT_SYNC, *settings]
             with open(directory / f"lead{len(processes)}.log", "ab") as log:
                 processes.append(subprocess.Popen([*map(str, args)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, text=True))
             output = processes[-1].stdout

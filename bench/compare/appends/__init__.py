@@ -2,6 +2,7 @@
 
 Each write is one call, and its acknowledgement starts the next one. The library waits for all three in-sync replicas, and Raft for two.
 "durable" has the logs in --dir, and a replica syncs a write before it counts. "memory" has them in /dev/shm, and takes up to 5 GB there.
+The library has flush.messages=1 for "durable", and flush.messages=none for "memory".
 
 Each round starts with empty logs. CPU time is that of all three processes, unless the leader is named. The fsyncs of all three are
 counted after the timed window, which needs ext4 and a perf that may use tracepoints. Otherwise, and in memory, their column has a dash.

@@ -66,7 +66,7 @@ std::unique_ptr<Replicas> OpenReplicas(const Settings& settings) {
                             .properties = {{"min.insync.replicas", "2"}},
                             .on_isr_changes = [](const std::vector<Replicas::IsrChange>&) {},
                             .on_notice = [](const std::string& text) { std::cerr << text << '\n'; }};
-  if (settings.is_durable) options.properties["flush.messages"] = "1";
+  options.properties["flush.messages"] = settings.is_durable ? "1" : "none";
 
   std::unique_ptr<Replicas> replicas;
   Check(Replicas::Open(options, replicas));

@@ -13,7 +13,7 @@ from bench.compare.replication.trial import KAFKA, LEAD
 from tests.support.api_keys import ELECT_LEADERS
 from tests.support.client import Partition
 from tests.support.kafka_wire import WireClient, array, int8, int32, request, string
-from tests.support.program_runs import Lead, Slipstream, wait_until
+from tests.support.program_runs import WITHOUT_SYNC, Lead, Slipstream, wait_until
 from tests.system.kafka.harness import write_config
 from tests.system.kafka.kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 
@@ -129,7 +129,7 @@ def restartable_cluster(kind: str, directory: pathlib.Path, executable: pathlib.
 
     def lead_arguments(broker: int, controller: str) -> list[object]:
         return ["lead", "--log-dir", log_dirs[broker], "--listen", addresses[broker], "--join", controller, "--broker-id", broker,
-                *as_flags(SETTINGS)]
+                *WITHOUT_SYNC, *as_flags(SETTINGS)]
 
     def join_arguments(broker: int, controller: str) -> list[object]:
         settings = SETTINGS | HEARTBEATS | {"listeners": f"PLAINTEXT://{addresses[broker]}"}

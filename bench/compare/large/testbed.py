@@ -18,7 +18,7 @@ from bench.compare.large.job import Cost, Job
 from bench.compare.large.records import Stored, store
 from tests.support.delay_line import DelayLine
 from tests.support.ports import free_port_range
-from tests.support.program_runs import program, wait_until
+from tests.support.program_runs import WITHOUT_SYNC, program, wait_until
 from tests.system.kafka.harness import write_config
 
 SOURCE_HOST, TARGET_HOST = 2, 3  # on the delay line
@@ -117,7 +117,7 @@ class Testbed:
                 if len(hosts) > 1:
                     flags += ["--controller"] if broker == 1 else ["--join", f"{LOCAL}:{first}", "--broker-id", broker]
                 run = stack.enter_context(running(self.directory, [self.options.lead or program(), "lead", "--log-dir", log_dir,
-                                                                   "--listen", listen, "--advertise", advertise, *flags]))
+                                                                   "--listen", listen, "--advertise", advertise, *WITHOUT_SYNC, *flags]))
                 if broker == 1:
                     run.wait_for_output("listening on", PATIENCE_SECONDS)
                     cluster = stack.enter_context(contextlib.closing(Cluster(host, port, run.process.pid)))

@@ -7,6 +7,7 @@ At a fixed rate, a delay lasts from when a record was due until its confirmation
 each record that it holds up. CPU time is that of all brokers unless one is named, and 100 % is one core. It leaves out the compilers of
 JVMs. "JIT %" shows them: above 20, Kafka was not warm.
 
+No broker syncs a batch before it acknowledges it: `lead` and the library have flush.messages=none, which is Kafka's default. Otherwise
 `lead` has default settings. The case serving also has lead-1 and lead-8, with num.network.threads=1 and 8. Its "ceiling" is a calculation,
 not a measured rate: the MB for each CPU-second of the leader's busiest thread. "pwrite" is the same for a thread that only writes the batches.
 """

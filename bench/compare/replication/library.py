@@ -15,12 +15,14 @@ from bench.compare.replication.starters import OWN_SESSION
 from tests.support.program_runs import Slipstream, program
 from tests.system.kafka.go_cluster import BROKERS, GoCluster
 
+NO_SYNC = 2**63 - 1  # flush.messages=none, as Kafka writes it in a topic's settings
+
 
 class LibraryCluster(Cluster):
     def _create(self, name: str, placement: Placement, settings: Mapping[str, object]) -> Topic:
         if len(placement[0]) == 1:
             raise LeftOut("the Go example is not measured with one replica, and has no reassignments")
-        return super()._create(name, placement, settings)
+        return super()._create(name, placement, {"flush_messages": NO_SYNC, **settings})
 
     def _delete(self, name: str) -> None:
         """The example deletes no topics. They stay idle until the case ends."""
