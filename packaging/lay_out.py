@@ -60,6 +60,7 @@ class Load:
     def __init__(self, program: Path, folder: Path) -> None:
         self._program, self._folder = program, folder
         self._stack = contextlib.ExitStack()
+        self._brokers: dict[str, subprocess.Popen[bytes]] = {}
         self._draw = random.Random(1)
         folder.mkdir()
 
@@ -69,7 +70,9 @@ class Load:
             source = self._lead("broker1", "--controller", "--auto-create", *settings)
             for broker in 2, 3:
                 self._lead(f"broker{broker}", "--join", source, "--broker-id", broker, *settings)
-            target = self._lead("target", "--auto-create")
+            for broker in 1, 2, 3:  # a topic needs all three
+                self._wait_for_output("broker1", f"broker {broker} is alive")
+            target = self._lead("target", "--auto-create", "--property", "flush.messages=none")  # the others train the synced writes
 
             self._stream(source, target, seconds)
             self._catch_up(source, target)
@@ -116,14 +119,17 @@ class Load:
 
     def _lead(self, name: str, *flags: object) -> str:
         """Returns the broker's address."""
-        process = self._stack.enter_context(self._running(name, self._program, "lead", "--log-dir", self._folder / name,
-                                                          "--listen", "127.0.0.1:0", *flags))
-        output, deadline = self._folder / f"{name}.out", time.monotonic() + PATIENCE_SECONDS
-        while not (found := re.search(r"listening on (\S+)\n", output.read_text())):
-            if process.poll() is not None or time.monotonic() > deadline:
-                sys.exit(f"{output.read_text()}\npackaging/lay_out.py: {name} has not started")
+        self._brokers[name] = self._stack.enter_context(self._running(name, self._program, "lead", "--log-dir", self._folder / name,
+                                                                      "--listen", "127.0.0.1:0", *flags))
+        return self._wait_for_output(name, r"listening on (\S+)\n")[1]
+
+    def _wait_for_output(self, broker: str, pattern: str) -> re.Match[str]:
+        output, deadline = self._folder / f"{broker}.out", time.monotonic() + PATIENCE_SECONDS
+        while not (found := re.search(pattern, output.read_text())):
+            if self._brokers[broker].poll() is not None or time.monotonic() > deadline:
+                sys.exit(f"{output.read_text()}\npackaging/lay_out.py: {broker} has not printed '{pattern}'")
             time.sleep(0.1)
-        return found[1]
+        return found
 
     @contextlib.contextmanager
     def _running(self, name: str, *command: object) -> Iterator[subprocess.Popen[bytes]]:
