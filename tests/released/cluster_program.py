@@ -1,4 +1,4 @@
-"""Builds and runs cluster_program_1.cc with the library beside the program."""
+"""Builds and runs cluster_program.cc with the library beside the program."""
 
 import shlex
 import subprocess
@@ -33,8 +33,8 @@ def library_flags(package: str, include_dir: Path) -> list[str]:
 
 def run_cluster_program(work: Path, directory: Path, *steps: str, sources: Path = ROOT) -> str:
     """Returns what it prints. `sources` is the clone that the library was built from."""
-    built = work / "cluster_program_1"
+    built = work / "cluster_program"
     if not built.exists():
         flags = library_flags("slipstream-replicas", sources / "include")
-        output_of("c++", "-std=c++20", Path(__file__).with_name("cluster_program_1.cc"), *flags, "-o", built)
+        output_of("c++", "-std=c++20", Path(__file__).with_name("cluster_program.cc"), *flags, "-o", built)
     return output_of(built, directory, *steps)

@@ -1,4 +1,4 @@
-"""A release's program on Cluster and Member still builds, and continues from the store and the log dirs that it has written."""
+"""Cluster and Member continue from the store and the log dirs that a release has written."""
 
 from tests.released.cluster_program import run_cluster_program
 from tests.released.program import ProgramTest

@@ -52,11 +52,11 @@ class BindingsTest(ProgramTestCase):
     def go_test(self, folder):
         # Go's cache does not see the headers change, but it sees flags.
         built = int((BUILD / "libslipstream.so").stat().st_mtime)
-        self.output_of(folder, "go", "test", "-count=1", "-buildvcs=false", ".", PKG_CONFIG="true", CGO_CFLAGS=f"-I{ROOT}/include -DBUILT={built}",
+        self.output_of(folder, "go", "test", "-count=1", "-buildvcs=false", "./...", PKG_CONFIG="true", CGO_CFLAGS=f"-I{ROOT}/include -DBUILT={built}",
                        CGO_LDFLAGS=f"-L{BUILD} -lslipstream -Wl,-rpath,{BUILD}")
 
     def test_go_package_passes_its_tests(self):
         self.go_test("go")
 
     def test_go_broker_passes_its_tests(self):
-        self.go_test("../examples/go-broker/broker")
+        self.go_test("../examples/go-broker")

@@ -8,16 +8,20 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 CRATE = ROOT / "embed" / "rust"
 # Both call a more general function instead.
-NOT_WRAPPED = {"slipstream_controller_spread_replicas", "slipstream_reader_new"}
+NOT_WRAPPED = {"slipstream_controller_spread_replicas", "slipstream_reader_of_batches", "slipstream_reader_of_event"}
 # Rust frees one event at a time.
 NOT_IN_RUST = NOT_WRAPPED | {"slipstream_events_free"}
 # Go passes an empty leader's log to the more general elections.
 NOT_IN_GO = NOT_WRAPPED | {"slipstream_controller_elect_most_complete", "slipstream_controller_elect_unclean"}
+# Go's reads are a barrier and a peek, so that they hold no thread. Its Close frees the table.
+NOT_IN_GO |= {"slipstream_table_get", "slipstream_table_scan", "slipstream_table_close"}
 # The crate has these as the last arm of a match.
 MATCHED_BY_DEFAULT = {"SLIPSTREAM_ABOUT_OTHER", "SLIPSTREAM_ERROR", "SLIPSTREAM_FAILED", "SLIPSTREAM_FAILING", "SLIPSTREAM_ROLE_NONE"}
 # Go gets these from the blocking forms.
-RESULTS_OF_BEGIN = {f"slipstream_event.{field}" for field in ("results", "result_count", "replica_list", "stored_list", "counters", "listed",
+RESULTS_OF_BEGIN = {f"slipstream_event.{field}" for field in ("results", "result_count", "replica_list", "stored_list", "counters",
                                                               "producer_list", "batches", "progress_list", "source")}
+# Go's Records takes the offset as an argument.
+FIELDS_NOT_IN_GO = RESULTS_OF_BEGIN | {"slipstream_fetched.offset"}
 
 
 def code_of(paths):
@@ -27,7 +31,7 @@ def code_of(paths):
 
 HEADERS = code_of((ROOT / "include" / "slipstream" / "c").glob("*.h"))
 RUST = code_of(path for path in (CRATE / "src").glob("*.rs") if path.name != "sys.rs")
-GO = code_of(path for path in (ROOT / "embed" / "go").glob("*.go") if not path.name.endswith("_test.go"))
+GO = code_of(path for path in (ROOT / "embed" / "go").iterdir() if path.suffix in {".go", ".h"} and not path.name.endswith("_test.go"))
 EXPORTED = set(re.findall(r"(slipstream_\w+);", (ROOT / "cmake" / "slipstream.map").read_text()))
 
 
@@ -35,8 +39,12 @@ def functions_in(code):
     return set(re.findall(r"(slipstream_\w+)\(", code))
 
 
+def blocking_forms_of(functions):
+    return {name.replace("_begin_", "_") for name in functions}
+
+
 def constants_in(code):
-    return set(re.findall(r"SLIPSTREAM_(?!C_)\w+", code))
+    return set(re.findall(r"SLIPSTREAM_(?!C_|RESULT\b)\w+", code))
 
 
 def fields_missing_in(code, separator):
@@ -62,14 +70,14 @@ class DeclarationsTest(unittest.TestCase):
     def test_rust_has_each_function(self):
         self.assertEqual(EXPORTED - functions_in(RUST), NOT_IN_RUST)
 
-    def test_go_has_each_function_in_its_blocking_form(self):
-        self.assertEqual({name.replace("_begin_", "_") for name in EXPORTED} - functions_in(GO), NOT_IN_GO)
+    def test_go_has_each_function_in_one_of_its_forms(self):
+        self.assertEqual(blocking_forms_of(EXPORTED) - blocking_forms_of(functions_in(GO)), NOT_IN_GO)
 
     def test_rust_has_each_field(self):
         self.assertEqual(fields_missing_in(RUST, "\f"), set())  # by file, since Rust infers most types
 
     def test_go_has_each_field(self):
-        self.assertEqual(fields_missing_in(GO, "\n}\n"), RESULTS_OF_BEGIN)
+        self.assertEqual(fields_missing_in(GO, "\n}\n"), FIELDS_NOT_IN_GO)
 
     def test_rust_has_each_constant(self):
         self.assertEqual(constants_in(HEADERS) - constants_in(RUST), MATCHED_BY_DEFAULT)

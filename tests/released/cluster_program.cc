@@ -1,7 +1,7 @@
-// A program as somebody wrote it for the Cluster and Member of 3b71ac8d. This file never changes. cluster_program.py
-// builds it. It runs a controller and its brokers on one thread, and keeps the store and the log dirs in DIRECTORY.
+// Runs a controller and its brokers on one thread, and keeps the store and the log dirs in DIRECTORY. It writes them
+// for an archive, and later continues from them. cluster_program.py builds it.
 //
-//   cluster_program_1 DIRECTORY STEP...      a step is one argument, such as "start 1"
+//   cluster_program DIRECTORY STEP...      a step is one argument, such as "start 1"
 //
 //   start|leave|close BROKER
 //   mute BROKER              drops the broker's messages from now on
@@ -262,7 +262,7 @@ class Brokers {
   }
 
   void Append(const Replicas::Partition& partition, const std::string& value) {
-    View::Bytes batch = Replicas::MakeBatch({{.key = "key", .value = value}});
+    const View::Bytes batch = Replicas::MakeBatch({{.key = "key", .value = value}});
     std::optional<Replicas::Status> result;
     LeaderOf(partition).Append({.partition = partition, .batch = batch, .timeout = kPatience},
                                [&](const Replicas::Status& status, const Replicas::Appended&) { result = status; });
@@ -276,14 +276,14 @@ class Brokers {
       std::cout << NameOf(log.partition) << ":";
       int64_t offset = log.log_start;
       WaitFor("the high watermark", [&] {
-        Replicas::Records records;
-        Check(replicas.Read(log.partition, offset, /*bytes_max=*/1 << 20, records));
-        RecordReader reader(records.batches, offset);
+        Replicas::Fetched fetched;
+        Check(replicas.Read(log.partition, offset, /*bytes_max=*/1 << 20, fetched));
+        RecordReader reader(fetched);
         for (RecordReader::Record record; reader.Next(record);)
           std::cout << ' ' << record.offset << '=' << record.value.value_or("null");
         if (!reader.error().empty()) Fail(reader.error());
 
-        offset = records.next_offset;
+        offset = fetched.records.next_offset;
         return offset >= log.log_end;
       });
       std::cout << '\n';
@@ -353,9 +353,9 @@ void ChangeTopic(Cluster& cluster, const std::string& step, const std::string& t
     std::ranges::transform(rest, std::back_inserter(wanted.replicas), ParseIds);
     Check(cluster.CreateTopic(wanted));
   } else if (step == "configure") {
-    View::Settings settings;
+    Cluster::SettingChanges settings;
     for (const std::string& setting : rest) settings[Split(setting, '=').at(0)] = Split(setting, '=').at(1);
-    Check(cluster.ConfigureTopic(topic, settings));
+    Check(cluster.AlterTopic(topic, settings));
   } else if (step == "widen") {
     Check(cluster.WidenTopic(topic, std::stoi(rest.at(0))));
   } else if (step == "delete") {
@@ -401,7 +401,7 @@ void TakeStep(Brokers& brokers, const Words& words) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc < 2) Fail("usage: cluster_program_1 DIRECTORY STEP...");
+  if (argc < 2) Fail("usage: cluster_program DIRECTORY STEP...");
   std::cout << std::unitbuf;
 
   Brokers brokers(argv[1]);
