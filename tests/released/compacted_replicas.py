@@ -7,6 +7,7 @@ from tests.support.program_runs import wait_until
 from tests.support.proxy import Call, Rules
 
 EAGER_CLEANER = ("--property", "log.cleaner.backoff.ms=20")
+ONE_COPY = ("--property", "min.insync.replicas=1")  # the leader takes writes while its follower is stopped
 TOMBSTONE = ("deleted", None)
 TOMBSTONE_BOUND_TAG = 10_000
 

@@ -17,8 +17,8 @@ class TablesTest(ProgramTest):
 
         added = dict.fromkeys((LONG_KEY, "later", "newest"), "new")
         for node in IDS:
-            wait_until(lambda node=node: nodes[node].ask("scan", "newest"), nodes.events)
-            self.assertEqual(fields(nodes[node].ask("scan")), STORED | added)
+            wait_until(lambda node=node: nodes[node].ask("peek", "newest"), nodes.events)
+            self.assertEqual(fields(nodes[node].ask("peek")), STORED | added)
             progress = fields(nodes[node].ask("progress"))
             self.assertEqual(progress["rebuilds"], "0")
             self.assertLess(int(progress["records"]), len(STORED) + len(added), "it has read the whole log")

@@ -1,6 +1,6 @@
 """Replicas obey each field of a release's slipstream-tombstones. write_tombstone_bounds in write_safeguards.py says what they have."""
 
-from tests.released.compacted_replicas import EAGER_CLEANER, TOMBSTONE, WITHOUT_BOUND, compact, wait_for_isr
+from tests.released.compacted_replicas import EAGER_CLEANER, ONE_COPY, TOMBSTONE, WITHOUT_BOUND, compact, wait_for_isr
 from tests.released.program import ProgramTest
 from tests.support.api_keys import FETCH
 from tests.support.log_files import read_log
@@ -15,7 +15,7 @@ class TombstonesTest(ProgramTest):
         proxy = Proxy()
         self.addCleanup(proxy.close)
         proxy.rules = rules
-        leader = self.lead("leader", "--controller", *EAGER_CLEANER, proxy=proxy).client
+        leader = self.lead("leader", "--controller", *EAGER_CLEANER, *ONE_COPY, proxy=proxy).client
         wait_for_isr(leader, [1])
         return leader
 

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 
 from tests.released.archived_entry import FIRST_ENTRY, WITH_S3_LOGIN, serve_with_archived_entry
-from tests.released.compacted_replicas import EAGER_CLEANER, TOMBSTONE, WITHOUT_BOUND, compact, wait_for_isr
+from tests.released.compacted_replicas import EAGER_CLEANER, ONE_COPY, TOMBSTONE, WITHOUT_BOUND, compact, wait_for_isr
 from tests.released.embedded_broker import run_embedded_broker
 from tests.released.program import CENTURY_MS, object_with
 from tests.released.write_log_dirs import ON_NEUTRAL_HOST, Writer, main
@@ -46,7 +46,7 @@ class SafeguardWriter(Writer):
         """
         proxy = Proxy()
         self.addCleanup(proxy.close)
-        leader = self.lead(self.stored / "leader", "--controller", *EAGER_CLEANER, proxy=proxy).client
+        leader = self.lead(self.stored / "leader", "--controller", *EAGER_CLEANER, *ONE_COPY, proxy=proxy).client
         join = ("follower", "--join", leader.address, "--broker-id", "2", *EAGER_CLEANER)
 
         def stop_follower() -> None:

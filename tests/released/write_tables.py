@@ -29,7 +29,7 @@ def write(nodes: Nodes) -> None:
             nodes.on_leader("put", key, value)
     nodes.on_leader("delete", "key-deleted")
     for node in IDS:
-        wait_until(lambda node=node: fields(nodes[node].ask("scan") or "") == STORED, nodes.events)
+        wait_until(lambda node=node: fields(nodes[node].ask("peek") or "") == STORED, nodes.events)
         state = nodes.home / f"broker{node}/log/accounts-0/slipstream-tombstones"
         wait_until(lambda state=state: state.exists() and not state.read_text().startswith("bound=0 "), "a compaction")
 

@@ -52,8 +52,8 @@ class BindingsTest(ProgramTestCase):
     def go_test(self, folder):
         # Go's cache does not see the headers change, but it sees flags.
         built = int((BUILD / "libslipstream.so").stat().st_mtime)
-        self.output_of(folder, "go", "test", "-count=1", "-buildvcs=false", "./...", PKG_CONFIG="true", CGO_CFLAGS=f"-I{ROOT}/include -DBUILT={built}",
-                       CGO_LDFLAGS=f"-L{BUILD} -lslipstream -Wl,-rpath,{BUILD}")
+        self.output_of(folder, "go", "test", "-count=1", "-buildvcs=false", "./...", PKG_CONFIG="true",
+                       CGO_CFLAGS=f"-I{ROOT}/include -DBUILT={built}", CGO_LDFLAGS=f"-L{BUILD} -lslipstream -Wl,-rpath,{BUILD}")
 
     def test_go_package_passes_its_tests(self):
         self.go_test("go")
