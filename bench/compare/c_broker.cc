@@ -1,5 +1,6 @@
 // The least that a broker puts around the library's C interface: one thread, fixed roles, and one fetch session. It
-// shows what the library costs without Go. For scripts/compare, whose clients send one request at a time.
+// shows what the library costs without Go. For scripts/compare, whose clients send one request at a time. Like the
+// brokers that it is compared with, it does not sync.
 //
 // Broker N serves clients on FIRST-PORT + N, and followers on FIRST-PORT + 3 + N. It leads each partition of the only
 // topic whose number modulo 3 is N.
@@ -29,6 +30,7 @@ namespace {
 constexpr int kBrokers = 3;
 constexpr size_t kSizeBytes = 4, kReceiveBytes = 256 << 10;
 constexpr size_t kSmallSessionPartitions = 64;  // as in examples/go-broker
+constexpr int8_t kReadCommittedLevel = 1, kAcksOfAll = -1;
 constexpr char kTopic[] = "bare";
 
 slipstream_error error;  // of the last call
@@ -47,6 +49,11 @@ slipstream_partition NameOf(int32_t index) {
   return partition;
 }
 
+template <class Request>
+uint32_t IsolationFlagOf(const Request& request) {
+  return request.isolation_level == kReadCommittedLevel ? 0 : SLIPSTREAM_READ_UNCOMMITTED;
+}
+
 // Its socket is the tag of its requests. It stays until their events have come.
 struct Connection {
   int socket = -1;
@@ -58,8 +65,9 @@ struct Connection {
 };
 
 struct SessionPartition {
-  int64_t offset = -1;  // that the consumer has named
-  int64_t end = -1;     // the high watermark of the last read
+  int64_t offset = -1;        // that the consumer has named
+  int64_t end = -1;           // that the last read has shown to the consumer
+  int32_t leader_epoch = -1;  // that the consumer has named
   bool is_pending = false;
 };
 
@@ -113,7 +121,7 @@ class CBroker {
                                               .cluster_id = "c-broker",
                                               .log_dirs = directory.c_str(),
                                               .listen = listen.c_str(),
-                                              .properties = "min.insync.replicas=2"};
+                                              .properties = "flush.messages=none"};
     Must(slipstream_replicas_open(&options, &replicas_, &error));
     Must(slipstream_replicas_choose_readable(replicas_, nullptr, 0, nullptr, 0, &error));
     for (int broker = 0; broker < kBrokers; ++broker)
@@ -238,10 +246,11 @@ class CBroker {
     Require(DecodeRequestBody(body, connection.header.version, produce_).ok(), "Produce");
     appends_.clear();
     batches_.clear();
+    const uint32_t flags = SLIPSTREAM_BORROW | (produce_.acks == kAcksOfAll ? 0 : SLIPSTREAM_ACKS_LEADER);
     for (const PartitionProduceData& batch : produce_.topic_data.at(0).partition_data) {
       connection.partitions.push_back(batch.index);
       appends_.push_back({.size = sizeof(slipstream_append_request),
-                          .flags = SLIPSTREAM_BORROW,
+                          .flags = flags,
                           .tag = static_cast<uint64_t>(connection.socket),
                           .partition = NameOf(batch.index)});
       batches_.push_back({batch.records.bytes.data(), batch.records.bytes.size(), nullptr});
@@ -279,6 +288,7 @@ class CBroker {
           members_.push_back(wanted.partition);
         }
         partition.offset = wanted.fetch_offset.value;
+        partition.leader_epoch = wanted.current_leader_epoch.value;
         if (partition.offset != partition.end) AddPending(wanted.partition);
       }
     }
@@ -301,10 +311,11 @@ class CBroker {
     reads_.clear();
     for (const int32_t partition : partitions) {
       reads_.push_back({.size = sizeof(slipstream_read_request),
-                        .flags = SLIPSTREAM_LEADER_ONLY,
+                        .flags = SLIPSTREAM_LEADER_ONLY | SLIPSTREAM_CHECK_LEADER_EPOCH | IsolationFlagOf(fetch_),
                         .tag = static_cast<uint64_t>(connection.socket),
                         .partition = NameOf(partition),
-                        .offset = InSession(partition).offset});
+                        .offset = InSession(partition).offset,
+                        .leader_epoch = InSession(partition).leader_epoch});
     }
     const slipstream_read_limits limits{.size = sizeof limits, .wait_ms = wait_ms};
     Must(slipstream_replicas_read_all(replicas_, reads_.data(), reads_.size(), &limits, &error));
@@ -316,7 +327,8 @@ class CBroker {
     for (size_t i = 0; i < connection.events.size(); ++i) {
       const slipstream_event& event = *connection.events[i];
       const slipstream_fetched& fetched = *event.fetched;
-      InSession(connection.partitions[i]).end = fetched.high_watermark;
+      InSession(connection.partitions[i]).end =
+          IsolationFlagOf(fetch_) == 0 ? fetched.last_stable_offset : fetched.high_watermark;
       if (event.code == SLIPSTREAM_OK && fetched.length == 0) continue;
 
       PartitionData& data = results.emplace_back();
@@ -337,8 +349,11 @@ class CBroker {
     auto& topic = response.topics.emplace_back();
     topic.name = kTopic;
     for (const ListOffsetsPartition& wanted : request.topics.at(0).partitions) {
-      const slipstream_offset_request latest{
-          .size = sizeof latest, .partition = NameOf(wanted.partition_index), .timestamp = SLIPSTREAM_LATEST};
+      const slipstream_offset_request latest{.size = sizeof latest,
+                                             .flags = SLIPSTREAM_CHECK_LEADER_EPOCH | IsolationFlagOf(request),
+                                             .partition = NameOf(wanted.partition_index),
+                                             .timestamp = SLIPSTREAM_LATEST,
+                                             .leader_epoch = wanted.current_leader_epoch.value};
       slipstream_listed_offset listed{.size = sizeof listed};
       Must(slipstream_replicas_list_offset(replicas_, &latest, &listed, &error));
       topic.partitions.emplace_back().partition_index = wanted.partition_index;

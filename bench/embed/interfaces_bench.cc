@@ -1,5 +1,6 @@
 // What does the C interface cost? Appends with acks=all to three brokers of this process, through it and through the
-// C++ interface. The two take turns in short rounds, so that both meet the same machine.
+// C++ interface. The two take turns in short rounds, so that both meet the same machine. Nothing is synced, because
+// the disk would hide the difference.
 #include <benchmark/benchmark.h>
 
 #include <algorithm>
@@ -29,6 +30,7 @@ class CxxBrokers {
                                       .cluster_id = "bench",
                                       .log_dirs = {directory_.path() / std::to_string(id)},
                                       .listen = "127.0.0.1:0",
+                                      .properties = {{"flush.messages", "none"}},
                                       .on_isr_changes = [](const auto&) {}};
       std::unique_ptr<Replicas>& broker = brokers_[id - 1];
       SLIP_CHECK(Replicas::Open(options, broker).ok());
@@ -36,7 +38,7 @@ class CxxBrokers {
       SLIP_CHECK(broker->Become({{"bench", 0}, {1}, {1, 2, 3}, {1, 2, 3}, 1, 0, 0}).ok());
     }
   }
-  void Append(std::vector<std::byte>& batch, size_t slot) {
+  void Append(const std::vector<std::byte>& batch, size_t slot) {
     brokers_[0]->Append({{"bench", 0}, batch}, [this, slot](const Replicas::Status& status, const Replicas::Appended&) {
       SLIP_CHECK(status.ok());
       done_(slot);
@@ -61,7 +63,8 @@ class CBrokers {
                                                    .broker_id = id,
                                                    .cluster_id = "bench",
                                                    .log_dirs = log_dir.c_str(),
-                                                   .listen = "127.0.0.1:0"};
+                                                   .listen = "127.0.0.1:0",
+                                                   .properties = "flush.messages=none"};
       slipstream_replicas*& broker = brokers_[id - 1];
       const char* leader = nullptr;
       SLIP_CHECK(slipstream_replicas_open(&options, &broker, nullptr) == SLIPSTREAM_OK);
@@ -82,11 +85,11 @@ class CBrokers {
     });
   }
   ~CBrokers() {
-    slipstream_replicas_close(brokers_[0], nullptr);
+    SLIP_CHECK(slipstream_replicas_close(brokers_[0], nullptr) == SLIPSTREAM_OK);
     poller_.join();
     for (slipstream_replicas* broker : brokers_) slipstream_replicas_free(broker);
   }
-  void Append(std::vector<std::byte>& batch, size_t slot) {
+  void Append(const std::vector<std::byte>& batch, size_t slot) {
     const slipstream_append_request request = {
         .size = sizeof request, .flags = flags_, .tag = slot, .partition = {"bench", 0}};
     SLIP_CHECK(slipstream_replicas_append(brokers_[0], &request, batch.data(), batch.size(), nullptr, nullptr) == 0);
@@ -146,8 +149,8 @@ class AppendLoad {
   std::vector<double> delays_, rates_;  // of each append, and of each round
 };
 
-// Args: appends that wait at the same time, bytes of each, and whether the C interface copies the batch, as it does
-// for Go. `*_per_s`: the median of the rounds. `rate_ratio` and `delay_ratio`: C by C++.
+// Args: appends that wait at the same time, bytes of each, and whether the C interface copies the batch.
+// `*_per_s`: the median of the rounds. `rate_ratio` and `delay_ratio`: C by C++.
 void BM_AcksAllByInterface(benchmark::State& state) {
   const auto waiting = static_cast<size_t>(state.range(0)), bytes = static_cast<size_t>(state.range(1));
   AppendLoad of_cxx(waiting, bytes), of_c(waiting, bytes);

@@ -19,7 +19,7 @@ static long count_records(slipstream_follower* follower, const slipstream_progre
     slipstream_reader* reader;
     const slipstream_record* record;
     check(slipstream_follower_read(follower, &copy->partition, offset, 1 << 20, &batches, &error));
-    check(slipstream_reader_new(batches->bytes, batches->length, offset, &reader, &error));
+    check(slipstream_reader_of_batches(batches, &reader, &error));
     while (check(slipstream_reader_next(reader, &record, &error)), record != NULL) ++count;
     offset = batches->next_offset;
     slipstream_free(reader);
