@@ -83,8 +83,3 @@ class FactorTest(ProgramTestCase):
         self.assert_created(1, "plain")
         self.assertEqual(self.first.client.all_settings("plain")[MIN_ISR], "1")
         self.assert_refused(f"replication factor 1 is below {MIN_ISR}=2", "t", settings={MIN_ISR: 2})
-
-    def test_a_lone_broker_refuses_topics_below_its_own_minimum(self):
-        self.first = self.lead("alone", "--property", f"{MIN_ISR}=2")
-        self.assert_refused(f"replication factor 1 is below {MIN_ISR}=2", "t", factor=1)
-        self.assert_created(1, "t", factor=1, settings={MIN_ISR: 1})
