@@ -156,7 +156,7 @@ part_members() {
   local commit tree trees=()
   setup build
   scripts/build release member_node
-  for commit in 3b71ac8d d5425279; do
+  for commit in 3b71ac8d d5425279 01892e27; do
     tree=$PWD/build/older/$commit-library
     mkdir -p "$tree"
     git archive "$commit" | tar -x -C "$tree"

@@ -246,7 +246,7 @@ target_compile_options(c_tests PRIVATE ${unoptimized})
 target_link_libraries(c_tests PRIVATE slipstream_c slipstream_options GTest::gmock GTest::gtest_main)
 slipstream_cxx_test(c 10 c_tests FOLDER embed/c)
 
-foreach(folder sim fuzz controller embed/bindings embed/key_value embed/members packaging released scripts)
+foreach(folder sim fuzz controller embed/bindings embed/key_value embed/members embed/promises packaging released scripts)
   add_subdirectory(${folder})
 endforeach()
 file(GLOB_RECURSE lists CONFIGURE_DEPENDS tools/CMakeLists.txt system/CMakeLists.txt)

@@ -17,7 +17,8 @@ struct ReportingBrokers : ModelMembers {
   explicit ReportingBrokers(int64_t partitions) : ModelMembers(kBrokers) {
     for (auto& [id, member] : members) reports[BrokerId{id}] = DecodeReport(member.core.NextReport()).value();
     for (int64_t topic = 0; topic < partitions / kPartitionsPerTopic; ++topic) {
-      SLIP_CHECK(cluster->CreateTopic({.name = absl::StrCat("topic", topic), .partitions = kPartitionsPerTopic}).ok());
+      SLIP_CHECK(
+          cluster->CreateTopic({.name = absl::StrCat("topic", topic), .partitions = kPartitionsPerTopic}).error.ok());
       Store();
     }
   }

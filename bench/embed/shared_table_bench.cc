@@ -18,7 +18,7 @@ double GetP99(const Table& table, int64_t keys, const std::atomic<bool>& is_done
   while (!is_done || std::ssize(times) < keys / 5) {
     const std::string key = TableLogs::KeyOf(static_cast<int64_t>(random() >> 1) % keys);
     const auto began = std::chrono::steady_clock::now();
-    SLIP_CHECK(table.Get(key, value).ok() && value);
+    SLIP_CHECK(table.Peek(key, value).ok() && value);
     times.push_back(std::chrono::duration<double, std::micro>(std::chrono::steady_clock::now() - began).count());
   }
   const auto p99 = times.begin() + std::ssize(times) * 99 / 100;
@@ -43,7 +43,7 @@ void BM_TableGetBesideScan(benchmark::State& state) {
     const std::jthread scanner([&](const std::stop_token& stop) {
       for (; !stop.stop_requested(); has_scanned = true) {
         int64_t seen = 0;
-        SLIP_CHECK(table->Scan("", [&](auto, auto) { return ++seen > 0; }).ok() && seen == keys);
+        SLIP_CHECK(table->PeekScan("", [&](auto, auto) { return ++seen > 0; }).ok() && seen == keys);
       }
     });
     const double beside = GetP99(*table, keys, has_scanned);
@@ -75,7 +75,7 @@ void BM_TablesShareRocksDb(benchmark::State& state) {
     for (const std::unique_ptr<Table>& table : tables) {
       TableLogs::CatchUp(*table);
       int64_t seen = 0;
-      SLIP_CHECK(table->Scan("", [&](auto, auto) { return ++seen > 0; }).ok() && seen == state.range(0));
+      SLIP_CHECK(table->PeekScan("", [&](auto, auto) { return ++seen > 0; }).ok() && seen == state.range(0));
     }
     state.counters["beyond_cache_MiB"] = PeakMib() - mib_before - kCacheMib;
     state.counters["threads"] = ProcessStatus("Threads:") - threads_before;

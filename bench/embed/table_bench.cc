@@ -36,7 +36,7 @@ class TableBench {
  private:
   static void CheckValue(const Table& table, int64_t key) {
     std::optional<std::string> value;
-    SLIP_CHECK(table.Get(TableLogs::KeyOf(key), value).ok() && value == TableLogs::ValueOf(key));
+    SLIP_CHECK(table.Peek(TableLogs::KeyOf(key), value).ok() && value == TableLogs::ValueOf(key));
   }
 
   const int64_t keys_;

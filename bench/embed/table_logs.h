@@ -61,7 +61,7 @@ class TableLogs {
                                     .cluster_id = "bench",
                                     .log_dirs = {directory_.path() / "log"},
                                     .listen = "127.0.0.1:0",
-                                    .properties = {{"cleanup.policy", "compact"}},
+                                    .properties = {{"cleanup.policy", "compact"}, {"flush.messages", "none"}},
                                     .on_isr_changes = [](const auto&) {}};
     std::unique_ptr<Replicas> broker;
     SLIP_CHECK(Replicas::Open(options, broker).ok());
@@ -80,7 +80,7 @@ class TableLogs {
 
   static void CatchUp(const Table& table) {
     int32_t leader_epoch = -1;
-    SLIP_CHECK(table.CatchUp(kTimeout, leader_epoch).ok());
+    SLIP_CHECK(table.Barrier(kTimeout, leader_epoch).ok());
   }
 
  private:

@@ -20,7 +20,7 @@ class AppendGroupTest : public LeaderTest {
 
   struct Sent final : BatchAppend {
     Sent(std::vector<std::byte> made, const AppendTerms& asked)
-        : BatchAppend(made, asked, response), bytes(std::move(made)) {}
+        : BatchAppend(std::span(made), asked, response), bytes(std::move(made)) {}
     void OnStage(Stage) override {}
 
     std::vector<std::byte> bytes;
@@ -85,7 +85,11 @@ TEST_F(AppendGroupTest, OneWriteGivesEachBatchItsOffsetAndBytes) {
     const LogSlice slice = led_.log.Read(Offset{first}, led_.log.log_end_offset(), 1 << 20).value();
     std::vector<std::byte> stored(slice.bytes), of_callers;
     ASSERT_TRUE(slice.file->ReadAt(stored, slice.position).ok());
-    for (const Sent& sent : sent_) of_callers.insert(of_callers.end(), sent.bytes.begin(), sent.bytes.end());
+    for (Sent& sent : sent_) {
+      StampBaseOffset(sent.bytes, sent.response.base_offset);
+      StampLeaderEpoch(sent.bytes, led_.leader_epoch);
+      of_callers.insert(of_callers.end(), sent.bytes.begin(), sent.bytes.end());
+    }
     EXPECT_EQ(of_callers, stored);
 
     const Outcomes outcomes = TakeOutcomes();
@@ -129,7 +133,7 @@ TEST_F(AppendGroupTest, TheChecksSeeTheEarlierBatchesOfTheGroup) {
 
 TEST_F(AppendGroupTest, AnOpenTransactionRefusesAPlainBatchOfAnyEpoch) {
   Sent& first = Add({.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
-  first.beginning = handler_.EnterTransaction(led_, first.batch, 11);
+  first.beginning = handler_.EnterTransaction(led_, first.batch(), 11);
   Add({.producer_id = 7, .producer_epoch = 0, .base_sequence = 1, .transactional = true});
   Add(Of(7, 2));
   Add({.producer_id = 7, .producer_epoch = 1, .base_sequence = 0});

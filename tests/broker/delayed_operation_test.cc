@@ -407,7 +407,7 @@ TEST_F(ReplicatedPartitionTest, EachKindOfDeletionWaitsForItsFollowers) {
   Append(partition_, 100);
   Fetch(kInSync, 100);
   int64_t start = 0;
-  for (const DeletionWait wait : {DeletionWait::kLiveReplicas, DeletionWait::kIsr, DeletionWait::kIsrIfPossible}) {
+  for (const DeletionWait wait : {DeletionWait::kLiveReplicas, DeletionWait::kIsr}) {
     for (const auto& c : cases) {
       SCOPED_TRACE(testing::Message() << c.name << ", wait " << static_cast<int>(wait));
       partition_.replicas.Lead({{kSelf, kInSync, kBehind}, c.isr, 1}, Offset{100}, true, clock_.Now());
@@ -419,20 +419,9 @@ TEST_F(ReplicatedPartitionTest, EachKindOfDeletionWaitsForItsFollowers) {
 
       Pass(milliseconds(1000));
       ASSERT_TRUE(done_);
-      const bool succeeds = is_confirmed || wait == DeletionWait::kIsrIfPossible;
-      EXPECT_EQ(Deleted().error_code, succeeds ? KafkaError::kNone : KafkaError::kRequestTimedOut);
+      EXPECT_EQ(Deleted().error_code, is_confirmed ? KafkaError::kNone : KafkaError::kRequestTimedOut);
     }
   }
-}
-
-TEST_F(ReplicatedPartitionTest, ADeletionIfPossibleSucceedsWithoutTheLeadership) {
-  Append(partition_, 2);
-  Fetch(kInSync, 2);
-  DeleteBefore(2, DeletionWait::kIsrIfPossible);
-  partition_.Leave();
-  Settle();
-  EXPECT_TRUE(done_);
-  EXPECT_EQ(Deleted().error_code, KafkaError::kNone);
 }
 
 TEST_F(ReplicatedPartitionTest, AFollowerNeedsTheLogStartToRejoin) {

@@ -64,6 +64,21 @@ TEST_F(InSyncReplicasTest, Pf06_UnderMinIsrTheHighWatermarkStays) {
   EXPECT_EQ(HighWatermark(50, 2), 100);
 }
 
+TEST_F(InSyncReplicasTest, ARoundNeedsEachReplicaThatCouldLead) {
+  const uint64_t first = replicas_.BeginRound(), second = replicas_.BeginRound();
+  replicas_.OnRoundAnswered(k2, first);
+  EXPECT_TRUE(replicas_.IsProven(first, 2));
+  EXPECT_FALSE(replicas_.IsProven(first, 3)) << "the controller may elect broker 3";
+  EXPECT_FALSE(replicas_.IsProven(second, 2));
+
+  replicas_.OnRoundAnswered(k2, second);
+  Fetch(k3, 100);
+  ASSERT_TRUE(replicas_.Expand(k3, Offset{100}, end_));
+  EXPECT_FALSE(replicas_.IsProven(second, 2)) << "the controller may have accepted broker 3";
+  replicas_.OnRoundAnswered(k3, second);
+  EXPECT_TRUE(replicas_.IsProven(second, 2));
+}
+
 TEST_F(InSyncReplicasTest, AloneItLetsNobodyElseLead) {
   Fetch(k2, 100);
   replicas_.StayAlone(true);

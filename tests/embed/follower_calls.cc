@@ -165,7 +165,7 @@ void BatchesComeByCallback(Follower::Options options) {
 
   int64_t next = 0;
   for (const slipstream::BatchDelivery& delivery : kept) {
-    slipstream::RecordReader reader(delivery.batches);
+    slipstream::RecordReader reader(delivery);
     for (slipstream::RecordReader::Record record; reader.Next(record);) CHECK(record.offset == next++);
     CHECK(reader.error().empty() && delivery.next_offset == next);
   }

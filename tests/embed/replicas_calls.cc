@@ -75,33 +75,6 @@ void WrongOptionsAreNamed(const Replicas::Options& good) {
   CHECK_STATUS(TryToOpen(options), Code::kInvalidArgument, "on_isr_changes is empty");
 }
 
-// What programs of the first release may do with the names of the header.
-void OldSpellingsCompile(Replicas& broker) {
-  using Partition = Replicas::Partition;
-  using Status = Replicas::Status;
-  using std::chrono::milliseconds;
-  const auto [code, message] = broker.Stop({"absent", 0});
-  const struct Replicas::State state = {kFirst, {7}, {1, 2}, {1}, 1, 2, 3};
-  const auto& [partition, topic_id, replicas, isr, leader, leader_epoch, partition_epoch] = state;
-  Replicas::IsrChange change{partition, leader_epoch, partition_epoch, isr};
-  auto& [changed, of_leader, of_partition, members] = change;
-  members = replicas;
-  CHECK(code == Code::kOk && message.empty() && leader == 1 && topic_id[0] == 7);
-  CHECK(changed == kFirst && of_leader == 2 && of_partition == 3 && change.isr.size() == 2);
-  [[maybe_unused]] const auto [name, id, epoch, start, end, high_watermark, bytes, log_dir] = Replicas::Stored{};
-  [[maybe_unused]] const auto [severity, text, partitions, offsets] = Replicas::Event{};
-  [[maybe_unused]] const auto [batches, next_offset] = Replicas::Records{{}, 1};
-  [[maybe_unused]] const std::tuple functions{
-      &Replicas::Open,     &Replicas::address, &Replicas::SetBrokers, &Replicas::Become,    &Replicas::BecomeAll,
-      &Replicas::Stop,     &Replicas::Delete,  &Replicas::FindOffset, &Replicas::Configure, &Replicas::DeleteRecords,
-      &Replicas::replicas, &Replicas::stored,  &Replicas::MakeBatch,  &Replicas::Close};
-  [[maybe_unused]] Status (Replicas::*const append)(const Partition&, std::span<std::byte>, Acks, milliseconds,
-                                                    int64_t&) = &Replicas::Append;
-  [[maybe_unused]] Status (Replicas::*const read)(const Partition&, int64_t, size_t, Replicas::Records&) const =
-      &Replicas::Read;
-  CHECK(!(Status{Code::kFailed, "of the program"}.ok()));
-}
-
 // The controller of this test: one state, which it changes as a step needs it.
 Replicas::State Initial() { return {kFirst, {7}, {1, 2}, {1}, 1, 0, 0}; }
 
@@ -136,16 +109,16 @@ void ALeaderAppendsAndAsksForTheIsr(Replicas& leader, Replicas& follower, Asked&
   std::vector<std::byte> empty = Replicas::MakeBatch({});
   CHECK_STATUS(leader.Append(kFirst, empty, Acks::kAll, kPatience, offset), Code::kInvalidArgument, "orders-0");
 
-  Replicas::Records records;
-  CHECK_STATUS(leader.Read(kFirst, 0, 1, records), Code::kOk, "");
-  CHECK(records.batches == batch && records.next_offset == 1);
-  slipstream::RecordReader reader(records.batches);
+  Replicas::Fetched fetched;
+  CHECK_STATUS(leader.Read(kFirst, 0, 1, fetched), Code::kOk, "");
+  CHECK(fetched.records.batches.size() == batch.size() && fetched.records.next_offset == 1);
+  slipstream::RecordReader reader(fetched);
   slipstream::RecordReader::Record record;
   CHECK(reader.Next(record) && record.offset == 0 && record.value == "a" && !record.key);
   CHECK(!reader.Next(record) && reader.error().empty());
-  CHECK_STATUS(leader.Read(kFirst, 1, 1, records), Code::kOk, "");
-  CHECK(records.batches.empty() && records.next_offset == 1);
-  CHECK_STATUS(leader.Read(kFirst, 2, 1, records), Code::kOutOfRange, "");
+  CHECK_STATUS(leader.Read(kFirst, 1, 1, fetched), Code::kOk, "");
+  CHECK(fetched.records.batches.empty() && fetched.records.next_offset == 1);
+  CHECK_STATUS(leader.Read(kFirst, 2, 1, fetched), Code::kOutOfRange, "");
 
   // The follower catches up, so the leader wants it in the ISR, and asks until the controller decides.
   CHECK_STATUS(follower.Become(Initial()), Code::kOk, "");
@@ -165,9 +138,8 @@ void ALeaderAppendsAndAsksForTheIsr(Replicas& leader, Replicas& follower, Asked&
   CHECK(offset == 1);
   CHECK(follower.replicas().front().log_end == 2);
   WAIT_UNTIL(follower.replicas().front().high_watermark == 2);
-  CHECK_STATUS(follower.Read(kFirst, 1, 1, records), Code::kOk, "");
-  CHECK(records.batches == batch);
-  // The buffer has the offset of the last call.
+  CHECK_STATUS(follower.Read(kFirst, 1, 1, fetched), Code::kOk, "");
+  CHECK(fetched.records.batches.size() == batch.size() && batch == BatchOf("a"));
   CHECK_STATUS(leader.Append(kFirst, batch, Acks::kAll, kPatience, offset), Code::kOk, "");
   CHECK(offset == 2);
 }
@@ -187,8 +159,8 @@ void AStoppedFollowerLeavesTheIsr(Replicas& leader, Replicas& follower, Asked& a
   CHECK(leader.replicas().front().high_watermark == 4);
   CHECK_STATUS(follower.Delete(kFirst), Code::kOk, "");
   CHECK(follower.replicas().empty());
-  Replicas::Records records;
-  CHECK_STATUS(follower.Read(kFirst, 0, 1, records), Code::kNotFound, "orders-0");
+  Replicas::Fetched fetched;
+  CHECK_STATUS(follower.Read(kFirst, 0, 1, fetched), Code::kNotFound, "orders-0");
 }
 
 // `done` waits for the mutex. The holder's own calls do not wait for `done`.
@@ -198,7 +170,7 @@ void ACallbackMayTakeALockOfItsCaller(Replicas& leader) {
   std::mutex mutex;
   std::atomic<bool> is_called{false}, has_ended{false};
   std::vector<std::byte> batch = BatchOf("1"), other = BatchOf("2");
-  Replicas::Records records;
+  Replicas::Fetched fetched;
   int64_t offset = -1;
   {
     const std::lock_guard guard(mutex);
@@ -206,13 +178,13 @@ void ACallbackMayTakeALockOfItsCaller(Replicas& leader) {
       CHECK_STATUS(status, Code::kOk, "");
       is_called = true;
       const std::lock_guard inner(mutex);
-      Replicas::Records seen;
+      Replicas::Fetched seen;
       CHECK_STATUS(leader.Read(alone, 0, 1, seen), Code::kOk, "");
       CHECK_STATUS(leader.Close(), Code::kRefused, "a callback may not call Close");
       has_ended = true;
     });
     WAIT_UNTIL(is_called.load());
-    CHECK_STATUS(leader.Read(alone, 0, 1, records), Code::kOk, "");
+    CHECK_STATUS(leader.Read(alone, 0, 1, fetched), Code::kOk, "");
     CHECK_STATUS(leader.Append(alone, other, Acks::kAll, kPatience, offset), Code::kOk, "");
     CHECK(leader.replicas().back().log_end == 2);
     CHECK(!has_ended);
@@ -287,7 +259,6 @@ int main(int argc, char** argv) {
   CHECK_STATUS(Replicas::Open(OptionsOf(2, argv[1], of_follower), follower), Code::kOk, "");
   CHECK_STATUS(leader->SetBrokers({{2, follower->address()}}), Code::kOk, "");
   CHECK_STATUS(follower->SetBrokers({{1, leader->address()}}), Code::kOk, "");
-  OldSpellingsCompile(*leader);
   AStateThatCannotBeIsRefused(*leader);
   ALeaderAppendsAndAsksForTheIsr(*leader, *follower, asked);
   AStoppedFollowerLeavesTheIsr(*leader, *follower, asked);

@@ -65,21 +65,21 @@ struct Waiting {
   Waiting(const Replicas& broker, int64_t offset, size_t bytes_min, milliseconds wait,
           const Replicas::Partition& partition = kOrders) {
     broker.Read(partition, offset, bytes_min, 1 << 20, wait,
-                [this](const Replicas::Status& result, Replicas::Records& read) {
+                [this](const Replicas::Status& result, Replicas::Fetched& read) {
                   status = result;
-                  records = std::move(read);
+                  fetched = std::move(read);
                   ended = true;
                 });
   }
   std::string values() const {
     std::string all;
-    slipstream::RecordReader reader(records.batches);
+    slipstream::RecordReader reader(fetched);
     for (slipstream::RecordReader::Record record; reader.Next(record);) all += *record.value;
     return all;
   }
 
   Replicas::Status status;
-  Replicas::Records records;
+  Replicas::Fetched fetched;
   std::atomic<bool> ended{false};
 };
 
@@ -90,7 +90,7 @@ void ReadsWaitForRecords(Replicas& leader, Replicas& follower, Said& of_leader, 
   CHECK(!on_leader.ended && !on_follower.ended);
   CHECK(Append(leader, "a", 1000) == 0);
   WAIT_UNTIL(on_leader.ended && on_follower.ended);
-  CHECK(on_leader.status.ok() && on_leader.values() == "a" && on_leader.records.next_offset == 1);
+  CHECK(on_leader.status.ok() && on_leader.values() == "a" && on_leader.fetched.records.next_offset == 1);
   CHECK(on_follower.status.ok() && on_follower.values() == "a");
   WAIT_UNTIL(of_leader.IsReadable(kOrders) && of_follower.IsReadable(kOrders));
   CHECK(!for_much.ended);
@@ -101,7 +101,7 @@ void ReadsWaitForRecords(Replicas& leader, Replicas& follower, Said& of_leader, 
   const Waiting too_late(leader, 2, 1, milliseconds(20)), beyond(leader, 7, 1, kPatience);
   const Waiting unknown(leader, 0, 1, kPatience, kOther);
   WAIT_UNTIL(too_late.ended && beyond.ended && unknown.ended);
-  CHECK(too_late.status.ok() && too_late.records.batches.empty() && too_late.records.next_offset == 2);
+  CHECK(too_late.status.ok() && too_late.fetched.records.batches.empty() && too_late.fetched.records.next_offset == 2);
   CHECK(beyond.status.code == Code::kOutOfRange && unknown.status.code == Code::kNotFound);
   leader.Read(kOrders, 0, 1, 1, milliseconds(0), nullptr);
 }
@@ -121,8 +121,8 @@ void OffsetsAreFoundAndRecordsDeleted(Replicas& leader, Replicas& follower) {
   CHECK_STATUS(leader.DeleteRecords(kOrders, 1), Code::kOk, "");
   CHECK(leader.replicas().front().log_start == 1);
   CHECK(leader.replicas().front().followers.at(2) == 2);
-  Replicas::Records records;
-  CHECK_STATUS(leader.Read(kOrders, 0, 1, records), Code::kOutOfRange, "");
+  Replicas::Fetched fetched;
+  CHECK_STATUS(leader.Read(kOrders, 0, 1, fetched), Code::kOutOfRange, "");
   int64_t low_watermark = -1;
   CHECK_STATUS(leader.DeleteRecordsConfirmed(kOrders, 1, std::chrono::minutes(1), low_watermark), Code::kOk, "");
   CHECK(low_watermark == 1);

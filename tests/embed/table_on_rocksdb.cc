@@ -21,7 +21,7 @@ int main(int argc, char** argv) {
     std::unique_ptr<Table> table;
     std::optional<std::string> value;
     if (!Table::Open(*replicas, {state.partition, directory / "table", Table::OnRocksDb()}, table).ok()) return 5;
-    if (!table->WaitFor(offset, timeout).ok() || !table->Get("a", value).ok()) return 6;
+    if (!table->Get("a", timeout, value).ok()) return 6;
     if (value != "1" || table->progress().records != records) return 7;
   }
   return 0;

@@ -42,7 +42,7 @@ void FuzzReport(ModelMembers& model, absl::string_view edits) {
 }
 
 void FuzzReply(ModelMembers& model, absl::string_view edits) {
-  SLIP_CHECK(model.cluster->ConfigureTopic("t", {{"min.insync.replicas", "2"}}).ok());
+  SLIP_CHECK(model.cluster->AlterTopic("t", {{"min.insync.replicas", "2"}}).ok());
   ModelMember& member = model.members.at(1);
   MemberCore before = member.core;
   const absl::Status applied = member.Apply(Edited(FrameKind::kReply, model.Store().at(0).bytes, edits));
@@ -78,7 +78,7 @@ void FuzzCluster(absl::string_view input) {
   if (input.empty()) return;
 
   ModelMembers model;
-  SLIP_CHECK(model.cluster->CreateTopic({.name = "t", .replicas = {{BrokerId{1}, BrokerId{2}}}}).ok());
+  SLIP_CHECK(model.cluster->CreateTopic({.name = "t", .replicas = {{BrokerId{1}, BrokerId{2}}}}).error.ok());
   SLIP_CHECK(model.cluster->Reassign({"t", 0}, {BrokerId{1}, BrokerId{3}}, 1'000).ok());
   model.Settle();
 

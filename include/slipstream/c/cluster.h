@@ -83,7 +83,7 @@ typedef struct slipstream_new_topic {
   uint32_t flags;
   const char* name;
   int32_t partitions;          // 0: 1
-  int32_t replication_factor;  // 0 or -1: 3, or as many as there are live brokers
+  int32_t replication_factor;  // 0 or -1: 3
   const slipstream_setting* settings;
   size_t setting_count;
   const slipstream_ids* replicas;  // of each partition, the preferred leader first; they replace the two numbers

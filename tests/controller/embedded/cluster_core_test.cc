@@ -20,7 +20,7 @@ std::vector<BrokerId> Ids(std::initializer_list<int32_t> ids) {
 class EmbeddedClusterTest : public ::testing::Test, public ModelMembers {
  protected:
   EmbeddedClusterTest() : ModelMembers(4) {
-    EXPECT_TRUE(cluster->CreateTopic({.name = "orders", .replicas = {Ids({1, 2, 3})}}).ok());
+    EXPECT_TRUE(cluster->CreateTopic({.name = "orders", .replicas = {Ids({1, 2, 3})}}).error.ok());
     Settle();
   }
 
@@ -49,9 +49,9 @@ class EmbeddedClusterTest : public ::testing::Test, public ModelMembers {
 };
 
 TEST_F(EmbeddedClusterTest, Cm01_RepliesHaveOnlyWhatIsStored) {
-  ASSERT_TRUE(cluster->CreateTopic({.name = "first"}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "first"}).error.ok());
   const std::vector<Piece> pieces = cluster->TakeChange(now);
-  ASSERT_TRUE(cluster->CreateTopic({.name = "second"}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "second"}).error.ok());
   EXPECT_FALSE(cluster->image().topics.contains("first"));
 
   ASSERT_TRUE(store.Append(pieces.at(0)));
@@ -60,11 +60,21 @@ TEST_F(EmbeddedClusterTest, Cm01_RepliesHaveOnlyWhatIsStored) {
   EXPECT_FALSE(member(1).core.image().topics.contains("second"));
 }
 
+TEST_F(EmbeddedClusterTest, ALeaderHearsHowManyReplicasAGrowingPartitionHad) {
+  const TopicPartition small{"small", 0};
+  ASSERT_TRUE(cluster->CreateTopic({.name = "small", .replicas = {Ids({1})}}).error.ok());
+  Settle();
+  EXPECT_EQ(member(1).roles.at(small).earlier_replicas, 0);
+  ASSERT_TRUE(cluster->Reassign(small, Ids({1, 2, 3})).ok());
+  Settle();
+  EXPECT_EQ(member(1).roles.at(small).earlier_replicas, 1);
+}
+
 TEST_F(EmbeddedClusterTest, Cm02_AReplacedControllerNeitherStoresNorChangesRoles) {
   const Leadership before = led();
   const std::unique_ptr<ClusterCore> old = std::move(cluster);
   Load();
-  EXPECT_FALSE(cluster->CreateTopic({.name = "early"}).ok());
+  EXPECT_FALSE(cluster->CreateTopic({.name = "early"}).error.ok());
   Pass();
   EXPECT_EQ(led(), before) << "a new controller causes no election";
 
@@ -90,7 +100,7 @@ TEST_F(EmbeddedClusterTest, Cm03_BytesDoNotGrowWithIdlePartitions) {
   };
 
   const auto of_small = measure();
-  ASSERT_TRUE(cluster->CreateTopic({.name = "large", .partitions = 100}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "large", .partitions = 100}).error.ok());
   Kill(4);  // so that leaders have logs to report
   EXPECT_EQ(measure(), of_small);
 }
@@ -134,7 +144,7 @@ TEST_F(EmbeddedClusterTest, Cm04_MembersAndStoreAgreeWhateverTheNetworkDoes) {
     switch (random() % 30) {
       case 0: cluster->CreateTopic({.name = topic, .partitions = id}); break;
       case 1: cluster->DeleteTopic(topic); break;
-      case 2: cluster->ConfigureTopic(topic, {{"min.insync.replicas", absl::StrCat(id)}}); break;
+      case 2: cluster->AlterTopic(topic, {{"min.insync.replicas", absl::StrCat(id)}}); break;
       case 3: cluster->Reassign({topic, 0}, Ids({id})); break;
       case 4: Start(id); break;
       default: reports.push_back(member(id).core.NextReport());
@@ -204,7 +214,7 @@ TEST_F(EmbeddedClusterTest, Cm06_AControllerThatAlwaysStoresNoticesADeath) {
     ASSERT_TRUE(broker(4).is_alive);
     for (const auto end = now + std::max(kSession, 20 * storing) + 2 * storing; now < end;) {
       for (const int32_t id : {1, 2, 3}) Send(member(id).core.NextReport());
-      ASSERT_TRUE(cluster->ConfigureTopic("orders", {{"retention.bytes", absl::StrCat(++ids)}}).ok());
+      ASSERT_TRUE(cluster->AlterTopic("orders", {{"retention.bytes", absl::StrCat(++ids)}}).ok());
       ASSERT_TRUE(store.Append(cluster->TakeChange(now).at(0)));
       now += storing;
       Deliver(cluster->OnStored(now));
@@ -216,7 +226,7 @@ TEST_F(EmbeddedClusterTest, Cm06_AControllerThatAlwaysStoresNoticesADeath) {
 
 TEST_F(EmbeddedClusterTest, Cm07_AnOlderOrEmptyStoreDeletesNothing) {
   const ModelStore older = store;
-  ASSERT_TRUE(cluster->CreateTopic({.name = "later", .replicas = {Ids({1})}}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "later", .replicas = {Ids({1})}}).error.ok());
   Settle();
   const ModelStore newest = store;
 
@@ -268,13 +278,13 @@ TEST_F(EmbeddedClusterTest, ADeletionOutlastsALoadAndWaitsForFailedDisks) {
   Start(3);
   Pass();
   EXPECT_TRUE(member(3).logs.empty());
-  EXPECT_EQ(cluster->CreateTopic({.name = "orders"}).code, KafkaError::kRequestTimedOut);
+  EXPECT_EQ(cluster->CreateTopic({.name = "orders"}).error.code, KafkaError::kRequestTimedOut);
 
   member(2).error = KafkaError::kNone;
   member(2).core.RetryFailedWork();
   Pass();
   EXPECT_TRUE(member(2).logs.empty());
-  EXPECT_TRUE(cluster->CreateTopic({.name = "orders"}).ok());
+  EXPECT_TRUE(cluster->CreateTopic({.name = "orders"}).error.ok());
 }
 
 TEST_F(EmbeddedClusterTest, AnUnfinishedDeletionNamesItsBrokers) {
@@ -290,7 +300,7 @@ TEST_F(EmbeddedClusterTest, AnUnfinishedDeletionNamesItsBrokers) {
   ASSERT_TRUE(cluster->DeleteTopic("orders").ok());
   Pass();
 
-  const ApiError refused = cluster->CreateTopic({.name = "orders"});
+  const ApiError refused = cluster->CreateTopic({.name = "orders"}).error;
   EXPECT_THAT(refused.message, ::testing::HasSubstr("broker 3 is absent"));
   EXPECT_THAT(refused.message, ::testing::HasSubstr("broker 2 has not confirmed"));
 }
@@ -349,7 +359,7 @@ TEST_F(EmbeddedClusterTest, El09_LeadersThatCannotWriteGiveWayExceptTheLast) {
 }
 
 TEST_F(EmbeddedClusterTest, El09_FollowersThatCannotWriteLeaveDownToMinIsr) {
-  ASSERT_TRUE(cluster->ConfigureTopic("orders", {{"min.insync.replicas", "2"}}).ok());
+  ASSERT_TRUE(cluster->AlterTopic("orders", {{"min.insync.replicas", "2"}}).ok());
   member(2).error = member(3).error = KafkaError::kKafkaStorageError;
   Settle();
   EXPECT_EQ(led().isr, Ids({1, 3}));
@@ -358,7 +368,7 @@ TEST_F(EmbeddedClusterTest, El09_FollowersThatCannotWriteLeaveDownToMinIsr) {
 TEST_F(EmbeddedClusterTest, SettingsReachALeaderThatIsStillAwaited) {
   const LeaderEpoch before = led().leader_epoch;
   Load();
-  ASSERT_TRUE(cluster->ConfigureTopic("orders", {{"min.insync.replicas", "2"}}).ok());
+  ASSERT_TRUE(cluster->AlterTopic("orders", {{"min.insync.replicas", "2"}}).ok());
   Pass();
   EXPECT_EQ(led().leader, BrokerId{1});
   EXPECT_GT(led().leader_epoch, before);
@@ -420,7 +430,7 @@ TEST(LostStore, LateReportsGiveItsControllerNoMember) {
     model.Send(report);
     model.Deliver(model.Store());
   }
-  ASSERT_TRUE(model.cluster->CreateTopic({.name = "t"}).ok());
+  ASSERT_TRUE(model.cluster->CreateTopic({.name = "t"}).error.ok());
   EXPECT_TRUE(absl::IsAborted(member.Apply(model.Store().at(0).bytes)));
   EXPECT_TRUE(member.core.image().topics.empty());
 }

@@ -16,7 +16,7 @@ constexpr BrokerId kOne{1}, kTwo{2}, kThree{3}, kFour{4}, kNobody{-1};
 class DisksOutrankStoreTest : public ::testing::Test, public ModelMembers {
  protected:
   DisksOutrankStoreTest() {
-    EXPECT_TRUE(cluster->CreateTopic(Orders()).ok());
+    EXPECT_TRUE(cluster->CreateTopic(Orders()).error.ok());
     Settle();
     Write(10, {1, 2, 3});
   }
@@ -110,8 +110,8 @@ TEST_F(DisksOutrankStoreTest, El11_AStoreWithoutLogDirsTrustsOnlyRecords) {
 }
 
 TEST_F(DisksOutrankStoreTest, El11_UnopenedLogsAndSingleReplicasStillLead) {
-  ASSERT_TRUE(cluster->CreateTopic({.name = "single", .replicas = {{kThree}}}).ok());
-  ASSERT_TRUE(cluster->CreateTopic({.name = "unopened", .replicas = {{kOne, kTwo}}}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "single", .replicas = {{kThree}}}).error.ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "unopened", .replicas = {{kOne, kTwo}}}).error.ok());
   Kill({1, 2, 3});
   for (const int32_t id : {1, 2}) Run(members.at(id), id);
   Run(EmptyDisk(), 3);
@@ -234,7 +234,7 @@ TEST_F(DisksOutrankStoreTest, Cm10_BrokersThatStoppedUnderSuccessiveControllersK
 }
 
 TEST_F(DisksOutrankStoreTest, Cm10_ALogWithoutSeenStateNeedsAChoice) {
-  ASSERT_TRUE(cluster->ConfigureTopic("orders", {}).ok());
+  ASSERT_TRUE(cluster->AlterTopic("orders", {{"retention.ms", "-1"}}).ok());
   Settle();
   Write(5, {1, 2, 3});
   Kill({3});
@@ -317,7 +317,7 @@ TEST_F(DisksOutrankStoreTest, Cm12_ADeadBrokerDeletesItsLogWhenItReturns) {
   Kill({3});
   ASSERT_TRUE(cluster->DeleteTopic("orders").ok());
   Settle();
-  ASSERT_TRUE(cluster->CreateTopic({.name = "orders"}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "orders"}).error.ok());
   Settle();
   EXPECT_EQ(cluster->image().brokers.at(kThree).deleted_logs.size(), 1u);
 
@@ -342,15 +342,15 @@ TEST_F(DisksOutrankStoreTest, Cm12_AStoredDeletionSparesAnotherTopicsLog) {
 TEST_F(DisksOutrankStoreTest, Cm12_PlacementSkipsABrokerThatHasLeft) {
   members.at(3).core.Leave();
   Settle();
-  ASSERT_TRUE(cluster->CreateTopic({.name = "later", .partitions = 3}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "later", .partitions = 3}).error.ok());
   for (const TopicPartition& partition : cluster->context().PartitionsOf("later"))
     EXPECT_THAT(cluster->context().assignments.at(partition), ::testing::UnorderedElementsAre(kOne, kTwo));
 }
 
 TEST_F(DisksOutrankStoreTest, AReplicatedTopicThatAcknowledgesOneCopyIsNoticed) {
-  ASSERT_TRUE(cluster->CreateTopic({.name = "single", .replication_factor = 1}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "single", .replication_factor = 1}).error.ok());
   EXPECT_THAT(cluster->TakeNotices(), ::testing::Not(Contains(HasSubstr("min.insync.replicas"))));
-  ASSERT_TRUE(cluster->CreateTopic({.name = "later"}).ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "later"}).error.ok());
   EXPECT_THAT(cluster->TakeNotices(), Contains(HasSubstr("topic later has min.insync.replicas=1")));
 }
 

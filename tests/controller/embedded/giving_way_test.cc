@@ -13,8 +13,8 @@ class GivingWayTest : public ::testing::Test, public ModelMembers {
  protected:
   GivingWayTest() {
     const std::vector<BrokerId> all = {BrokerId{1}, BrokerId{2}, BrokerId{3}};
-    EXPECT_TRUE(
-        cluster->CreateTopic({.name = "orders", .settings = {{"min.insync.replicas", "2"}}, .replicas = {all}}).ok());
+    EXPECT_TRUE(cluster->CreateTopic({.name = "orders", .settings = {{"min.insync.replicas", "2"}}, .replicas = {all}})
+                    .error.ok());
     Settle();
     Propose({BrokerId{1}});
   }
@@ -163,7 +163,7 @@ TEST_F(GivingWayTest, El21_ALeaderThatGaveWayForItsDiskIsPassedOver) {
 TEST_F(GivingWayTest, El21_ALateOfferChangesNothing) {
   Want({});
   const std::string late = leader().NextReport();
-  ASSERT_TRUE(cluster->ConfigureTopic("orders", {{"min.insync.replicas", "3"}}).ok());
+  ASSERT_TRUE(cluster->AlterTopic("orders", {{"min.insync.replicas", "3"}}).ok());
   Deliver(Store());
   Send(late);
   Settle();

@@ -20,6 +20,7 @@ class BrokerEpochsTest : public ::testing::Test {
     options.log_dirs = {dir_.path() / std::to_string(broker)};
     if (has_second_log_dir_) options.log_dirs.push_back(dir_.path() / "second");
     options.listen = "127.0.0.1:0";
+    options.properties = {{"min.insync.replicas", "1"}};
     options.on_isr_changes = [this](const std::vector<Replicas::IsrChange>& changes) {
       std::call_once(once_, [&] { asked_.set_value(changes.front()); });
     };

@@ -87,23 +87,25 @@ TEST(ControllerTest, AnInSyncReplicaLeadsAfterADeath) {
 }
 
 TEST(ControllerTest, AStartedBrokerLeadsWhereNobodyDoes) {
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, -1), 1, {1, 2})), "1 / 1 / 12, 6, 10");
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, -1), 2, {2})), "nothing") << "it lacks records";
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2, 3}, {1, 2, 3}, 3), 1, {1, 2})), "2 / 2 / 123, 6, 10") << "2 has lost nothing";
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, -1), 1, {1, 2}, LastStop::kClean)), "1 / 1 / 12, 6, 10");
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, -1), 2, {2}, LastStop::kClean)), "nothing") << "it lacks records";
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2, 3}, {1, 2, 3}, 3), 1, {1, 2}, LastStop::kClean)), "2 / 2 / 123, 6, 10")
+      << "2 has lost nothing";
 }
 
 TEST(ControllerTest, AChangeFromBeforeARestartIsNotAccepted) {
   const State before = Of({1, 2}, {1}, 1);
   const Replicas::IsrChange with_2{before.partition, before.leader_epoch, before.partition_epoch, {1, 2}};
-  const std::optional<State> after = BrokerStarted(before, 2, {1, 2});
+  const std::optional<State> after = BrokerStarted(before, 2, {1, 2}, LastStop::kClean);
   ASSERT_EQ(Print(after), "1 / 1 / 12, 6, 10");
   EXPECT_EQ(Print(AcceptIsr(after.value_or(before), with_2, {1, 2})), "nothing");
 }
 
 TEST(ControllerTest, ARestartThatNobodyNoticedCountsAsADeath) {
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 1, {1, 2})), "2 / 2 / 12, 6, 10");
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 2, {1, 2})), "1 / 1 / 12, 6, 10");
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, 1), 1, {1, 2})), "1 / 1 / 12, 6, 10") << "nobody else can lead";
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 1, {1, 2}, LastStop::kClean)), "2 / 2 / 12, 6, 10");
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 2, {1, 2}, LastStop::kClean)), "1 / 1 / 12, 6, 10");
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, 1), 1, {1, 2}, LastStop::kClean)), "1 / 1 / 12, 6, 10")
+      << "nobody else can lead";
 }
 
 // Broker 1 leads; 3, 2 and 1 die in this order.
@@ -127,7 +129,6 @@ TEST(ControllerTest, AnUncleanLastMemberWaitsForAnEligibleReplica) {
   State state = AfterAllHaveDied(2);
   EXPECT_THAT(state.eligible, ElementsAre(2));
   EXPECT_EQ(Print(BrokerStarted(state, 1, {1}, LastStop::kClean)), "1 / 1 / 123, 7, 14");
-  EXPECT_EQ(Print(BrokerStarted(state, 1, {1})), "-1 /  / 123, 7, 14") << "how it stopped is not known";
   state = BrokerStarted(state, 1, {1}, LastStop::kUnclean).value_or(state);
   EXPECT_EQ(Print(state), "-1 /  / 123, 7, 14");
   EXPECT_EQ(Print(BrokerStarted(state, 3, {1, 3}, LastStop::kClean)), "nothing");
@@ -184,8 +185,8 @@ TEST(ControllerTest, NoEpochWraps) {
     state.*epoch = INT32_MAX;
     const Replicas::IsrChange change{state.partition, state.leader_epoch, state.partition_epoch, {1}};
     for (const std::optional<State>& next :
-         {MoveLeader(state, 2, alive), BrokerDied(state, 1, alive), BrokerStarted(state, 2, alive), SetMinIsr(state, 2),
-          AcceptIsr(state, change, alive), Reassign(state, {3}, alive)})
+         {MoveLeader(state, 2, alive), BrokerDied(state, 1, alive), BrokerStarted(state, 2, alive, LastStop::kClean),
+          SetMinIsr(state, 2), AcceptIsr(state, change, alive), Reassign(state, {3}, alive)})
       EXPECT_EQ(Print(next), "nothing");
   }
 }

@@ -57,7 +57,8 @@ class EmbeddedBrokers : public ::testing::Test {
     return options;
   }
   // Replaces the broker with that id, and tells all brokers where the others are.
-  void Open(const Replicas::Options& options) {
+  void Open(Replicas::Options options) {
+    options.properties.insert(base_properties_.begin(), base_properties_.end());
     brokers_.at(options.broker_id).reset();
     ASSERT_THAT(Replicas::Open(options, brokers_.at(options.broker_id)), Succeeds());
     std::map<int32_t, std::string> addresses;
@@ -92,7 +93,7 @@ class EmbeddedBrokers : public ::testing::Test {
   }
   static std::string ValuesOf(const Bytes& batches) {
     std::string values;
-    RecordReader reader(batches);
+    RecordReader reader(batches, 0, {});
     for (RecordReader::Record record; reader.Next(record);) values += *record.value;
     return values + reader.error();
   }
@@ -139,6 +140,8 @@ class EmbeddedBrokers : public ::testing::Test {
   const TempDir dir_;
   Replicas::State state_{{"orders", 0}, {1}, {1, 2}, {1, 2}, 1, 3, 0};
   std::atomic<bool> answers_at_once_{true};
+  // Of each broker, unless its options name them. Most tests have two brokers, and write on after one has failed.
+  std::map<std::string, std::string> base_properties_{{"min.insync.replicas", "1"}};
 
  private:
   std::mutex mutex_;

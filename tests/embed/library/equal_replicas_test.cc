@@ -119,20 +119,19 @@ TEST_F(EqualReplicasTest, ASoleReplicaStoresADeletionBeforeItReturns) {
   EXPECT_EQ(LogStartOf(1), 1);
 }
 
-TEST_F(EqualReplicasTest, OnlyAConfirmedDeletionFailsWithoutTheIsr) {
+TEST_F(EqualReplicasTest, NoDeletionSucceedsWithoutTheIsr) {
   StartWithTwoRecords();
   ASSERT_THAT(broker(2).Close(), Succeeds());
   EXPECT_THAT(broker(1).DeleteRecordsConfirmed(state_.partition, 1, std::chrono::milliseconds(50), low_watermark_),
               FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
   EXPECT_LT(low_watermark_, 1);
 
-  const auto began = std::chrono::steady_clock::now();
-  EXPECT_THAT(broker(1).DeleteRecords(state_.partition, 1), Succeeds());
-  EXPECT_GT(std::chrono::steady_clock::now() - began, std::chrono::seconds(1)) << "it waits for the ISR";
-
-  Elect(1, {1});
+  auto plain = std::async(std::launch::async, [&] { return broker(1).DeleteRecords(state_.partition, 1); });
+  EXPECT_EQ(plain.wait_for(std::chrono::seconds(3)), std::future_status::timeout);
+  state_.isr = {1};
+  ++state_.partition_epoch;
   Announce({1});
-  EXPECT_THAT(broker(1).DeleteRecordsConfirmed(state_.partition, 1, kLong, low_watermark_), Succeeds());
+  EXPECT_THAT(plain.get(), Succeeds());
 }
 
 // Broker 3 catches up while the controller decides about broker 2, so it is never proposed.

@@ -82,7 +82,7 @@ class ManyPartitionsTest : public EmbeddedBrokers, public testing::WithParamInte
 TEST_P(ManyPartitionsTest, EachAppendHasItsOwnResult) {
   std::vector requests = {To(3, "a"), To(9, "x"), To(0, "b"), To(1, "x"), To(3, "c"), To(2, "x")};
   requests[3].leader_epoch = 1;
-  requests[5].batch.back() ^= std::byte{1};
+  batches_[5].back() ^= std::byte{1};
   const Appends results = AppendAll(requests).get();
 
   std::vector<int64_t> offsets;
@@ -125,7 +125,7 @@ TEST_P(ManyPartitionsTest, ATransactionCheckDelaysOnlyItsOwnPartition) {
   broker(1).AnswerCheck(checks().front().id, 0);
   EXPECT_THAT(first.get()[0].status, Succeeds());
   EXPECT_THAT(last.get()[0].status, Succeeds());
-  EXPECT_EQ(Values(ReadAll(1)), "abc,,,x,");
+  EXPECT_EQ(Values(ReadAll(1, {}, FromAll({.read_committed = false}))), "abc,,,x,");
 }
 
 TEST_P(ManyPartitionsTest, AnyPartitionEndsTheWait) {

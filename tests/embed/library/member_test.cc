@@ -108,6 +108,8 @@ class MemberTest : public ::testing::TestWithParam<bool> {
 
 TEST_P(MemberTest, ALeaderLeavesReturnsAndLeadsAgain) {
   CreateOrders({1, 2});
+  ASSERT_THAT(cluster_->AlterTopic("orders", {{"min.insync.replicas", "1"}}), Succeeds());
+  ASSERT_TRUE(RunUntilIsr(2));
   EXPECT_EQ(AppendOn(1), 0);
   EXPECT_EQ(members_[1]->Leave({}).code, Code::kTimeout);
   ASSERT_TRUE(RunUntil([&] { return members_[1]->Leave({}).ok() && last_leader_ == 2; }));
@@ -146,14 +148,15 @@ TEST_P(MemberTest, ATopicIsReassignedDeletedAndCreatedAgain) {
   }
 
   ASSERT_THAT(cluster_->DeleteTopic("orders"), Succeeds());
-  ASSERT_TRUE(RunUntil([&] { return cluster_->CreateTopic({.name = "orders", .validate_only = true}).ok(); }));
+  ASSERT_TRUE(RunUntil(
+      [&] { return cluster_->CreateTopic({.name = "orders", .replication_factor = 2, .validate_only = true}).ok(); }));
   CreateOrders({2, 1});
   EXPECT_EQ(AppendOn(2), 0);
 }
 
 TEST_P(MemberTest, BothSidesDescribeTheClusterAndRefuseBadInput) {
   CreateOrders({1});
-  EXPECT_THAT(cluster_->ConfigureTopic("orders", {{"retention.ms", "soon"}}),
+  EXPECT_THAT(cluster_->AlterTopic("orders", {{"retention.ms", "soon"}}),
               FailsWith(Code::kInvalidArgument, KafkaError::kInvalidConfig));
   EXPECT_THAT(cluster_->CreateTopic({.name = "orders"}), FailsWith(Code::kRefused, KafkaError::kTopicAlreadyExists));
   EXPECT_EQ(cluster_->OnReport(0, Member::Bytes(20)).code, Code::kInvalidArgument);
@@ -170,6 +173,40 @@ TEST_P(MemberTest, BothSidesDescribeTheClusterAndRefuseBadInput) {
     EXPECT_EQ(topic.partitions.at(0).state.leader, 1);
     EXPECT_EQ(view->brokers().at(0).client_address, "for clients");
   }
+}
+
+TEST_P(MemberTest, ATopicWaitsForThreeBrokers) {
+  EXPECT_THAT(cluster_->CreateTopic({.name = "orders"}),
+              FailsWith(Code::kUnavailable, KafkaError::kInvalidReplicationFactor));
+  Start(3);
+  ASSERT_TRUE(RunUntil([&] { return cluster_->CreateTopic({.name = "orders"}).ok(); }));
+  EXPECT_TRUE(RunUntilIsr(3));
+}
+
+TEST_P(MemberTest, AlterTopicKeepsWhatItDoesNotName) {
+  CreateOrders({1});
+  const auto settings_after = [&](const Cluster::SettingChanges& changes) {
+    EXPECT_THAT(cluster_->AlterTopic("orders", changes), Succeeds());
+    EXPECT_TRUE(RunUntilIsr(1));
+    Cluster::Topic topic;
+    EXPECT_THAT(cluster_->DescribeTopic("orders", topic), Succeeds());
+    return topic.settings;
+  };
+  EXPECT_EQ(settings_after({{"retention.ms", "7"}}),
+            (Cluster::Settings{{"retention.bytes", "12345"}, {"retention.ms", "7"}}));
+  EXPECT_EQ(settings_after({{"retention.bytes", std::nullopt}}), (Cluster::Settings{{"retention.ms", "7"}}));
+  EXPECT_EQ(cluster_->AlterTopic("orders", {{"retention.byte", std::nullopt}}).code, Code::kInvalidArgument);
+}
+
+TEST_P(MemberTest, ItCountsTheTimesWithoutAController) {
+  Replicas& replicas = members_[1]->replicas();
+  const auto give_up_at = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+  while (replicas.counters().without_controller == 0 && std::chrono::steady_clock::now() < give_up_at) {
+    for (const auto& [id, member] : members_) member->replicas().RunCallbacks();
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  EXPECT_GE(replicas.counters().controller_outages, 1);
+  EXPECT_TRUE(RunUntil([&] { return replicas.counters().without_controller == 0; }));
 }
 
 TEST_P(MemberTest, ARestartedBrokerRefusesAnEmptyStore) {
@@ -265,7 +302,7 @@ TEST_P(DamagedMemberTest, ALeaderThatReadsDamageGivesWayAndHeals) {
   ASSERT_TRUE(RunUntil([&] { return cluster_->Elect(orders_, Cluster::Election::kPreferred).ok(); }));
   ASSERT_TRUE(RunUntil([&] { return last_leader_ == 1; }));
 
-  Replicas::Records records;
+  Replicas::Fetched records;
   EXPECT_EQ(members_[1]->replicas().Read(orders_, 6, 1 << 20, records).kafka_error,
             static_cast<int16_t>(KafkaError::kKafkaStorageError));
   ASSERT_TRUE(RunUntil([&] { return last_leader_ == 2 && HasEvent() && Content() == intact_; }));
@@ -281,7 +318,7 @@ TEST_P(DamagedMemberTest, AHoleIsNotServedWhileTheControllerIsAway) {
   ASSERT_TRUE(RunUntil([&] { return last_leader_ == 1; }));
 
   // Outside of RunUntil the controller sends no reply. That lasts longer than the leader waits for a decision.
-  Replicas::Records records;
+  Replicas::Fetched records;
   for (int read = 0; read < 18; ++read) {
     ASSERT_EQ(members_[1]->replicas().Read(orders_, 6, 1 << 20, records).kafka_error,
               static_cast<int16_t>(KafkaError::kKafkaStorageError));

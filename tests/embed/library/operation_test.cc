@@ -109,6 +109,7 @@ TEST_F(EmbeddedOperationTest, QuotasMustLetSomethingThrough) {
 
 // Only an fsync raises the recovery point, which the next checkpoint shows.
 TEST_F(EmbeddedOperationTest, AnAppendCanDemandAnFsync) {
+  base_properties_["flush.messages"] = "none";
   Open(1);
   state_.isr = {1};
   Announce({1});

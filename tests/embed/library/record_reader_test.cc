@@ -40,7 +40,7 @@ TEST(RecordReaderTest, ReadsEveryCodec) {
   for (const Compression codec :
        {Compression::kNone, Compression::kGzip, Compression::kSnappy, Compression::kLz4, Compression::kZstd}) {
     const std::vector<std::byte> batch = BatchAt(5, {"a", "b"}, codec);
-    RecordReader reader(batch);
+    RecordReader reader(batch, 0, {});
     EXPECT_THAT(ReadAll(reader), ElementsAre("5:a", "6:b")) << static_cast<int>(codec);
     EXPECT_EQ(reader.error(), "");
   }
@@ -52,7 +52,7 @@ TEST(RecordReaderTest, ReadsKeysTimestampsAndHeaders) {
   writer.Append({.timestamp = {1000}, .key = Bytes("k"), .headers = headers});
   writer.Append({.timestamp = {2000}, .value = Bytes("")});
   const std::vector<std::byte> batch = *std::move(writer).Finish();
-  RecordReader reader(batch);
+  RecordReader reader(batch, 0, {});
   RecordReader::Record record;
   ASSERT_TRUE(reader.Next(record));
   EXPECT_EQ(record.key, "k");
@@ -71,7 +71,7 @@ TEST(RecordReaderTest, ReadsKeysTimestampsAndHeaders) {
 
 TEST(RecordReaderTest, BeginsInTheMiddleOfABatch) {
   const std::vector<std::byte> batches = Join({BatchAt(0, {"a", "b"}), BatchAt(2, {"c", "d"}), BatchAt(4, {"e"})});
-  RecordReader reader(batches, 3);
+  RecordReader reader(batches, 3, {});
   EXPECT_THAT(ReadAll(reader), ElementsAre("3:d", "4:e"));
 }
 
@@ -79,7 +79,7 @@ TEST(RecordReaderTest, SkipsMarkersOfTransactions) {
   const std::vector<std::byte> marker = BuildEndTransactionMarker(
       {.base_offset = {1}, .producer_id = 1, .producer_epoch = 0}, ControlType::kCommit, 0, Timestamp{1000});
   const std::vector<std::byte> batches = Join({BatchAt(0, {"a"}), marker, BatchAt(2, {"b"})});
-  RecordReader reader(batches);
+  RecordReader reader(batches, 0, {});
   EXPECT_THAT(ReadAll(reader), ElementsAre("0:a", "2:b"));
 }
 
@@ -112,7 +112,7 @@ TEST(RecordReaderTest, ReadsTheHeadersOfMakeBatch) {
   const Replicas::Record written = {.key = "k", .headers = {{"trace", "1"}}};
   const auto& [key, value, timestamp] = written;  // the fields of the first release
   const std::vector<std::byte> batch = Replicas::MakeBatch({written});
-  RecordReader reader(batch);
+  RecordReader reader(batch, 0, {});
   RecordReader::Record record;
   ASSERT_TRUE(reader.Next(record));
   EXPECT_EQ(record.key, key);
@@ -123,7 +123,7 @@ TEST(RecordReaderTest, ReadsTheHeadersOfMakeBatch) {
 TEST(RecordReaderTest, EndsAtCorruptBytesAndNamesTheOffset) {
   std::vector<std::byte> batches = Join({BatchAt(0, {"a"}), BatchAt(1, {"b"}), BatchAt(2, {"c"})});
   batches[batches.size() / 3 * 2 - 1] ^= std::byte{1};
-  RecordReader reader(batches);
+  RecordReader reader(batches, 0, {});
   EXPECT_THAT(ReadAll(reader), ElementsAre("0:a"));
   EXPECT_THAT(reader.error(), HasSubstr("the batch at offset 1: wrong CRC"));
   RecordReader::Record record;
@@ -136,7 +136,7 @@ TEST(RecordReaderTest, NoFlippedBitHidesABatch) {
   for (size_t bit = 8 * kCrcPosition; bit < 8 * batch.size(); ++bit) {
     std::vector<std::byte> flipped = batch;
     flipped[bit / 8] ^= std::byte{1} << bit % 8;
-    RecordReader reader(flipped);
+    RecordReader reader(flipped, 0, {});
     EXPECT_THAT(ReadAll(reader), IsEmpty());
     EXPECT_NE(reader.error(), "") << bit;
   }
@@ -149,20 +149,20 @@ TEST(RecordReaderTest, AWrongLengthIsNotTakenForABatchThatIsCutOff) {
     for (size_t bit = 0; bit < 32; ++bit) {
       std::vector<std::byte> flipped = batches;
       flipped[start + kLengthPosition + bit / 8] ^= std::byte{1} << bit % 8;
-      RecordReader reader(flipped);
+      RecordReader reader(flipped, 0, {});
       ReadAll(reader);
       EXPECT_NE(reader.error(), "") << start << ", bit " << bit;
     }
   }
   for (size_t size = 0; size < batches.size(); ++size) {
-    RecordReader reader(ByteSpan(batches).first(size));
+    RecordReader reader(ByteSpan(batches).first(size), 0, {});
     EXPECT_EQ(ReadAll(reader).size(), size / (batches.size() / 2));
     EXPECT_EQ(reader.error(), "") << size;
   }
 }
 
 TEST(RecordReaderTest, ReadsNothingOfNothing) {
-  RecordReader reader({});
+  RecordReader reader({}, 0, {});
   EXPECT_THAT(ReadAll(reader), IsEmpty());
   EXPECT_EQ(reader.error(), "");
 }

@@ -99,8 +99,8 @@ TEST_F(EmbeddedThreadsTest, TheThreadOfTheResultsReadsNoRecords) {
   EXPECT_THAT(Append(1, BatchOf(large)), Succeeds());
   for (const int32_t id : {1, 2}) {
     const auto read_by_thread = std::make_shared<std::promise<int64_t>>();
-    broker(id).Read(state_.partition, 0, 1, 1, kLong, [&, read_by_thread](const Status&, Replicas::Records& records) {
-      EXPECT_TRUE(ValuesOf(records.batches) == large);
+    broker(id).Read(state_.partition, 0, 1, 1, kLong, [&, read_by_thread](const Status&, Replicas::Fetched& fetched) {
+      EXPECT_TRUE(ValuesOf(fetched.records.batches) == large);
       read_by_thread->set_value(BytesReadByThisThread());
     });
     EXPECT_LT(read_by_thread->get_future().get(), std::ssize(large));
@@ -148,7 +148,8 @@ TEST_F(EmbeddedThreadsTest, BrokersWithDifferentNumbersOfThreadsReplicate) {
     for (int32_t i = 0; i < kPartitions; ++i) {
       const std::string n = std::to_string(i);
       EXPECT_TRUE(Eventually([&] { return Read(id, {{"orders", i}}).high_watermark == 3; }));
-      EXPECT_EQ(ValuesOf(Read(id, {{"orders", i}}).records.batches), absl::StrCat("a", n, "b", n, "c", n));
+      EXPECT_EQ(ValuesOf(Read(id, {.partition = {"orders", i}, .read_committed = false}).records.batches),
+                absl::StrCat("a", n, "b", n, "c", n));
       EXPECT_EQ(broker(id).replicas().at(i).state.partition.index, i);
     }
   }

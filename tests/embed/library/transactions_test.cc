@@ -55,7 +55,7 @@ TEST_F(EmbeddedTransactionsTest, OnlyOtherProducersOvertakeABatchThatAwaitsItsCh
   broker(1).AnswerCheck(checks().front().id, 0);
   EXPECT_THAT(first.get(), Succeeds());
   EXPECT_THAT(second.get(), Succeeds());
-  EXPECT_EQ(ValuesOf(Read(1).records.batches), "xab");
+  EXPECT_EQ(ValuesOf(Read(1, {.read_committed = false}).records.batches), "xab");
 }
 
 TEST_F(EmbeddedTransactionsTest, ASmallBatchStaysAfterOneThatIsDecompressed) {
@@ -77,7 +77,7 @@ TEST_F(EmbeddedTransactionsTest, AnOpenTransactionHoldsCommittedReadsBack) {
   EXPECT_EQ(ValuesOf(committed.records.batches), "a");
   EXPECT_EQ(committed.last_stable_offset, 1);
   EXPECT_EQ(committed.high_watermark, 3);
-  EXPECT_EQ(ValuesOf(Read(1).records.batches), "abc");
+  EXPECT_EQ(ValuesOf(Read(1, {.read_committed = false}).records.batches), "abc");
   Replicas::ListedOffset listed;
   EXPECT_THAT(broker(1).ListOffset({.partition = state_.partition, .read_committed = true}, listed), Succeeds());
   EXPECT_EQ(listed.offset, 1);
@@ -91,6 +91,22 @@ TEST_F(EmbeddedTransactionsTest, AnOpenTransactionHoldsCommittedReadsBack) {
     EXPECT_EQ(read.last_stable_offset, 4);
     EXPECT_THAT(read.aborted, IsEmpty());
   }
+}
+
+TEST_F(EmbeddedTransactionsTest, APlainReadSeesOnlyCommittedRecords) {
+  StartTwo();
+  EXPECT_THAT(Write(1, InTransaction("aborted", 7, 0)), Succeeds());
+  EXPECT_THAT(Abort(1, 7), Succeeds());
+  EXPECT_THAT(Write(1, InTransaction("committed", 8, 0)), Succeeds());
+  EXPECT_THAT(Commit(1, 8), Succeeds());
+  EXPECT_THAT(Write(1, InTransaction("open", 9, 0)), Succeeds());
+
+  Replicas::Fetched fetched;
+  ASSERT_THAT(broker(1).Read(state_.partition, 0, 1 << 20, fetched), Succeeds());
+  std::vector<std::string> values;
+  RecordReader reader(fetched);
+  for (RecordReader::Record record; reader.Next(record);) values.emplace_back(*record.value);
+  EXPECT_THAT(values, ElementsAre("committed"));
 }
 
 TEST_F(EmbeddedTransactionsTest, ANewLeaderEndsWhatTheOldOneBegan) {
@@ -123,7 +139,7 @@ TEST_F(EmbeddedTransactionsTest, ANewLeaderEndsWhatTheOldOneBegan) {
     EXPECT_THAT(read.aborted, ElementsAre(FieldsAre(7, 0), FieldsAre(9, 3)));
     EXPECT_THAT(Read(id, {.offset = 2, .read_committed = true, .as_region = true}).aborted,
                 ElementsAre(FieldsAre(9, 3)));
-    EXPECT_THAT(Read(id).aborted, IsEmpty());
+    EXPECT_THAT(Read(id, {.read_committed = false}).aborted, IsEmpty());
   };
   expect_all(2);
   expect_all(1);

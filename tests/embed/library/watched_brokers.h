@@ -67,7 +67,7 @@ class WatchedBrokers : public EmbeddedBrokers {
       const ReadResult read =
           Read(state.leader, {.partition = state.partition, .offset = offset, .read_committed = true});
       EXPECT_THAT(read, Succeeds());
-      RecordReader reader(read.records.batches, offset, read.aborted);
+      RecordReader reader(read);
       for (RecordReader::Record record; reader.Next(record);)
         pairs.push_back(std::string(*record.key) + (record.value ? "=" + std::string(*record.value) : ""));
       if (read.records.next_offset <= offset) return pairs;

@@ -7,6 +7,7 @@ if(table_on_disk)
   target_compile_definitions(member_node PRIVATE WITH_ROCKSDB)
 endif()
 
-slipstream_add_test(members 120 NEEDS member_node
+slipstream_add_test(members 150 NEEDS member_node
   COMMAND ${Python3_EXECUTABLE} -B -m unittest -v tests.embed.members.test_transfers tests.embed.members.test_unfit_tables
-  LABELS all TIMEOUT 720 ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:member_node> SLIPSTREAM_TEST_SECONDS=680)
+    tests.embed.members.test_growth
+  LABELS all bindings TIMEOUT 720 ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:member_node> SLIPSTREAM_TEST_SECONDS=680)

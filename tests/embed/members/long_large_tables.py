@@ -17,7 +17,7 @@ class LargeTablesTest(ProgramTestCase):
             nodes.on_leader("fill", "customer-", first, BATCH_KEYS)
         nodes.on_leader("put", "filled", "yes")
         for node in IDS:
-            wait_until(lambda node=node: nodes[node].ask("scan", "filled"), nodes.events, seconds=600)
+            wait_until(lambda node=node: nodes[node].ask("peek", "filled"), nodes.events, seconds=600)
         return nodes
 
     def test_a_rolling_restart_elects_no_table_that_loads(self):
@@ -43,4 +43,4 @@ class LargeTablesTest(ProgramTestCase):
         for node in IDS:
             self.assertEqual(fields(nodes[node].ask("progress"))["rebuilds"], "0")
         self.assertIn(" removed=0", (nodes.home / "broker3/log/accounts-0/slipstream-tombstones").read_text(), "the bound has risen")
-        self.assertEqual(len(fields(nodes[3].ask("scan", "customer-"))), 600_000)
+        self.assertEqual(len(fields(nodes[3].ask("peek", "customer-"))), 600_000)

@@ -4,6 +4,8 @@ SLIPSTREAM names member_node. SLIPSTREAM_OLDER_TREES names clones of earlier rel
 Each has its libraries in one folder below build.
 """
 
+import contextlib
+import itertools
 import os
 from pathlib import Path
 
@@ -38,16 +40,32 @@ class UpgradeTest(ProgramTestCase):
         nodes.on_leader("put", "last", "write")
         logs = []
         for node in IDS:
-            wait_until(lambda node=node: nodes[node].ask("scan", "last"), nodes.events)
-            self.assertEqual(acknowledged - fields(nodes[node].ask("scan", "key-")).keys(), set())
+            wait_until(lambda node=node: nodes[node].ask("peek", "last"), nodes.events)
+            self.assertEqual(acknowledged - fields(nodes[node].ask("peek", "key-")).keys(), set())
             logs.append(nodes[node].ask("keys"))
         self.assertEqual(len(set(logs)), 1)
         self.assertNotIn("is not a valid", "".join(path.read_text() for path in nodes.home.glob("events*")))
 
+    def older_node(self, tree):
+        (library,) = tree.glob("build/*/libslipstream_replicas.a")
+        node = self.work / f"node-{tree.name}"
+        return node if node.exists() else build_node(tree, library.parent, node)
+
+    def test_topics_with_one_and_two_replicas_take_writes_in_every_mix(self):
+        for tree, replicas, (name, order) in itertools.product(TREES, ((1,), (1, 2)), ORDERS.items()):
+            with (self.subTest(release=tree.name, replicas=replicas, controller=name),
+                  contextlib.closing(Nodes(self.work / f"{tree.name}-{len(replicas)}-{name}", self.older_node(tree), "heap")) as nodes):
+                nodes.start_all(*COMPACTED, replicas=replicas)
+                nodes.on_leader("put", "before", "write")
+                for node in order:
+                    nodes.start(node, program())
+                    nodes.wait_until_ready(replicas)
+                    nodes.on_leader("put", f"after-{node}", "write")
+                self.assertEqual(set(nodes.on_leader("keys").split()), {"before", *(f"after-{node}" for node in order)})
+
     def test_no_acknowledged_write_is_lost_in_either_order(self):
         for tree in TREES:
-            (library,) = tree.glob("build/*/libslipstream_replicas.a")
-            older = build_node(tree, library.parent, self.work / f"node-{tree.name}")
+            older = self.older_node(tree)
             for name, order in ORDERS.items():
                 with self.subTest(release=tree.name, controller=name):
                     nodes = Nodes(self.work / f"{tree.name}-{name}", older, "heap")

@@ -1,5 +1,5 @@
 // A controller or a member in a process of its own. nodes.py sends it commands, and carries its messages. It also
-// compiles against earlier releases, and then leaves out what they lack.
+// compiles against earlier releases, with OF_AN_EARLIER_RELEASE, and then has no strict reads.
 //
 //   member_node controller DIRECTORY
 //   member_node DIRECTORY ID PORT none|memory|heap|rocksdb [PROPERTY=VALUE...]
@@ -64,6 +64,13 @@ std::string JoinIds(const std::vector<int32_t>& ids) {
   std::string text;
   for (const int32_t id : ids) text += std::to_string(id) + ",";
   return text;
+}
+
+std::vector<int32_t> ParseIds(const std::string& text) {
+  std::vector<int32_t> ids;
+  std::istringstream stream(text);
+  for (std::string id; std::getline(stream, id, ',');) ids.push_back(std::stoi(id));
+  return ids;
 }
 
 std::string ToHex(const Cluster::Bytes& bytes) {
@@ -142,7 +149,8 @@ std::string Describe(const Partition& partition) {
         [&](const Words& words, std::string& result) {
           if (words.at(0) == "create")
             return cluster->CreateTopic(
-                {.name = kAccounts.topic, .settings = ParseSettings(words, 1), .replicas = {{1, 2, 3}}});
+                {.name = kAccounts.topic, .settings = ParseSettings(words, 2), .replicas = {ParseIds(words.at(1))}});
+          if (words[0] == "reassign") return cluster->Reassign(kAccounts, ParseIds(words.at(1)));
           Cluster::Partition partition;
           Status status = cluster->DescribePartition(kAccounts, partition);
           result = Describe(partition);
@@ -175,7 +183,9 @@ class Broker {
     if (command == "put") return Append({{.key = words.at(1), .value = words.at(2)}});
     if (command == "delete") return Append({{.key = words.at(1), .value = std::nullopt}});
     if (command == "fill") return Fill(words.at(1), std::stoi(words.at(2)), std::stoi(words.at(3)));
+#ifndef OF_AN_EARLIER_RELEASE
     if (command == "keys") return ListKeysOfLog(result);
+#endif
     if (command == "leave") {
       const Status left = member_->Leave(30s);
       return left.ok() ? member_->Close() : left;
@@ -206,17 +216,20 @@ class Broker {
     return Append(records, -1, 30s);
   }
 
+#ifndef OF_AN_EARLIER_RELEASE
   Status ListKeysOfLog(std::string& result) {
     for (int64_t offset = 0;;) {
-      Replicas::Records records;
-      if (Status read = member_->replicas().Read(kAccounts, offset, 1 << 20, records); !read.ok()) return read;
+      Replicas::Fetched fetched;
+      if (Status read = member_->replicas().Read(kAccounts, offset, 1 << 20, fetched); !read.ok()) return read;
+      const Replicas::Records& records = fetched.records;
       if (records.next_offset <= offset) return {};
 
-      slipstream::RecordReader reader(records.batches, offset);
+      slipstream::RecordReader reader(fetched);
       for (slipstream::RecordReader::Record record; reader.Next(record);) result.append(*record.key).append(" ");
       offset = records.next_offset;
     }
   }
+#endif
 
 #ifdef WITH_TABLE
   Status OpenTable() {
@@ -236,50 +249,59 @@ class Broker {
     const std::string& command = words.at(0);
     if (command == "close-table") return table_->Close();
     if (command == "open-table") return OpenTable();  // while no other command runs
-    if (command == "transfer") return Transfer(*table_, words);
-    if (command == "scan")
-      return table_->Scan(words.size() > 1 ? words[1] : "", [&](std::string_view key, std::string_view value) {
-        result.append(key).append("=").append(value).append(" ");
-        return true;
-      });
-    if (command == "get") {
-      int32_t leader_epoch = -1;
-      std::optional<std::string> value;
-      Status status = table_->CatchUp(kTimeout, leader_epoch);
-      if (status.ok()) status = table_->Get(words.at(1), value);
-      result = value.value_or("");
-      return status;
-    }
     if (command == "progress") {
       const slipstream::Table::Progress progress = table_->progress();
       result = "serves=" + std::to_string(progress.status.ok()) + " records=" + std::to_string(progress.records) +
                " rebuilds=" + std::to_string(progress.rebuilds);
       return {};
     }
-    return {Replicas::Code::kInvalidArgument, "unknown command"};
+    return ExecuteReads(words, result);
   }
 
-  // The recipe of the manual. The words are: transfer barrier|catch-up NAME FROM TO AMOUNT.
-  Status Transfer(const auto& table, const Words& words) {
+  static slipstream::Table::Visitor ListInto(std::string& result) {
+    return [&result](std::string_view key, std::string_view value) {
+      result.append(key).append("=").append(value).append(" ");
+      return true;
+    };
+  }
+
+#ifdef OF_AN_EARLIER_RELEASE
+  Status ExecuteReads(const Words& words, std::string& result) {
+    if (words.at(0) != "peek") return {Replicas::Code::kInvalidArgument, "unknown command"};
+    return table_->Scan(words.size() > 1 ? words[1] : "", ListInto(result));
+  }
+#else
+  Status ExecuteReads(const Words& words, std::string& result) {
+    const std::string& command = words.at(0);
+    if (command == "transfer") return Transfer(words, result);
+    if (command == "scan") return table_->Scan(words.at(1), kTimeout, ListInto(result));
+    if (command == "peek") return table_->PeekScan(words.size() > 1 ? words[1] : "", ListInto(result));
+    if (command != "get") return {Replicas::Code::kInvalidArgument, "unknown command"};
+
+    std::optional<std::string> value;
+    Status status = table_->Get(words.at(1), kTimeout, value);
+    result = value.value_or("");
+    return status;
+  }
+
+  // The recipe of the manual. The words are: transfer NAME FROM TO AMOUNT. The result has the balances before it.
+  Status Transfer(const Words& words, std::string& result) {
     const std::lock_guard one_at_a_time(transfer_mutex_);
     int32_t leader_epoch = -1;
-    Status status{Replicas::Code::kInvalidArgument, "this release has no Barrier"};
-    if (words.at(1) == "catch-up")
-      status = table.CatchUp(kTimeout, leader_epoch);
-    else if constexpr (requires { table.Barrier(kTimeout, leader_epoch); })
-      status = table.Barrier(kTimeout, leader_epoch);
-
     std::optional<std::string> from, to;
-    if (status.ok()) status = table.Get(words.at(3), from);
-    if (status.ok()) status = table.Get(words.at(4), to);
+    Status status = table_->Barrier(kTimeout, leader_epoch);
+    if (status.ok()) status = table_->Peek(words.at(2), from);
+    if (status.ok()) status = table_->Peek(words.at(3), to);
     if (!status.ok()) return status;
 
-    const int amount = std::stoi(words.at(5));
-    return Append({{.key = words[3], .value = std::to_string(std::stoi(from.value_or("0")) - amount)},
-                   {.key = words[4], .value = std::to_string(std::stoi(to.value_or("0")) + amount)},
-                   {.key = words[2], .value = "done"}},
+    result = words[2] + "=" + from.value_or("0") + " " + words[3] + "=" + to.value_or("0");
+    const int amount = std::stoi(words.at(4));
+    return Append({{.key = words[2], .value = std::to_string(std::stoi(from.value_or("0")) - amount)},
+                   {.key = words[3], .value = std::to_string(std::stoi(to.value_or("0")) + amount)},
+                   {.key = words[1], .value = "done"}},
                   leader_epoch);
   }
+#endif
 #endif
 
   const std::filesystem::path directory_;

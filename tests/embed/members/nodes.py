@@ -15,7 +15,7 @@ from tests.support.program_runs import wait_until
 
 IDS = (1, 2, 3)
 CONTROLLER = 0
-COMPACTED = ("cleanup.policy=compact", "min.insync.replicas=2")
+COMPACTED = ("cleanup.policy=compact",)
 
 
 def has_rocksdb(node_program: Path) -> bool:
@@ -23,13 +23,13 @@ def has_rocksdb(node_program: Path) -> bool:
 
 
 def build_node(sources: Path, build: Path, output: Path) -> Path:
-    """Builds member_node.cc with the libraries in `build`, which are of the tree `sources`."""
+    """Builds member_node.cc with the libraries in `build`, which are of an earlier release in `sources`."""
     with_rocksdb = (build / "libslipstream_table_rocksdb.a").exists()
     packages = ["slipstream-table-rocksdb" if with_rocksdb else "slipstream-replicas"]
     flags = subprocess.run(["env", f"PKG_CONFIG_PATH={build}", "pkg-config", f"--define-variable=libdir={build}",
                             f"--define-variable=includedir={sources / 'include'}", "--cflags", "--libs", *packages],
                            capture_output=True, text=True, check=True).stdout
-    subprocess.run(["c++", "-std=c++20", *(["-DWITH_ROCKSDB"] if with_rocksdb else []), Path(__file__).with_name("member_node.cc"),
+    subprocess.run(["c++", "-std=c++20", "-DOF_AN_EARLIER_RELEASE", *(["-DWITH_ROCKSDB"] if with_rocksdb else []), Path(__file__).with_name("member_node.cc"),
                     *shlex.split(flags), "-o", output], check=True, timeout=600)
     return output
 
@@ -107,6 +107,7 @@ class Nodes:
         self.home, self.program, self.table, self.properties = home, node_program, table, properties
         self.first_port = free_port_range(len(IDS))
         self.nodes: dict[int, Node] = {}
+        self.unheard: set[int] = set()  # brokers whose messages to and from the controller are lost
 
     def __getitem__(self, node: int) -> Node:
         return self.nodes[node]
@@ -114,7 +115,7 @@ class Nodes:
     def start(self, node: int, node_program: Path | None = None):
         """Kills the node's last process."""
         def deliver(broker, line):
-            if receiver := self.nodes.get(broker if node == CONTROLLER else CONTROLLER):
+            if broker not in self.unheard and (receiver := self.nodes.get(broker if node == CONTROLLER else CONTROLLER)):
                 receiver.lines.put(line)
 
         if node in self.nodes:
@@ -123,13 +124,13 @@ class Nodes:
         command = (node_program or self.program, *(("controller", self.home / "store") if node == CONTROLLER else words))
         self.nodes[node] = Node(command, self.home / f"events{node}", deliver)
 
-    def start_all(self, *settings: str):
+    def start_all(self, *settings: str, replicas=IDS):
         """With settings it also creates the topic."""
         for node in (CONTROLLER, *IDS):
             self.start(node)
         if settings:
-            wait_until(lambda: self[CONTROLLER].ask("create", *settings) is not None, self.events)
-        self.wait_until_ready()
+            wait_until(lambda: self[CONTROLLER].ask("create", ",".join(map(str, replicas)), *settings) is not None, self.events)
+        self.wait_until_ready(replicas)
 
     def leave(self, node: int):
         assert self[node].ask("leave") is not None, self.events()
@@ -148,11 +149,11 @@ class Nodes:
     def leader(self) -> int:
         return wait_until(lambda: max(int(self.describe()["leader"]), 0), self.events)
 
-    def wait_until_ready(self):
+    def wait_until_ready(self, replicas=IDS):
         """Waits as the manual says for a rolling restart."""
         def is_ready():
             partition = self.describe()
-            return partition["leader"] != "-1" and ids(partition["isr"]) == set(IDS) and not partition.get("unfit")
+            return partition["leader"] != "-1" and ids(partition["isr"]) == set(replicas) and not partition.get("unfit")
 
         wait_until(is_ready, self.events, seconds=600)
 

@@ -27,9 +27,9 @@ extern "C" int WriteAndRead(const char* directory) {
   std::vector<std::byte> batch = Replicas::MakeBatch({{.value = "a"}, {.value = "b"}, {.value = "c"}});
   int64_t offset = 0;
   if (!replicas->Append(orders, batch, Replicas::Acks::kAll, std::chrono::seconds(10), offset).ok()) return -1;
-  Replicas::Records records;
-  if (!replicas->Read(orders, 0, 1 << 20, records).ok()) return -1;
-  slipstream::RecordReader reader(records.batches);
+  Replicas::Fetched fetched;
+  if (!replicas->Read(orders, 0, 1 << 20, fetched).ok()) return -1;
+  slipstream::RecordReader reader(fetched);
   int count = 0;
   for (slipstream::RecordReader::Record record; reader.Next(record);) ++count;
   return reader.error().empty() ? count : -1;

@@ -37,8 +37,6 @@ class TableCallsTest : public TabledBrokers, public ::testing::WithParamInterfac
 
 TEST_P(TableCallsTest, ABarrierCoversAnAppendThatTimedOut) {
   WriteWithoutFollower(Replicas::Acks::kAll);
-  ASSERT_THAT(table(1).CatchUp(kLong, leader_epoch_), Succeeds());
-  EXPECT_EQ(Scan(1), (Values{{"k", "old"}}));
   EXPECT_THAT(table(1).Barrier(kBrief, leader_epoch_), FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
   EXPECT_EQ(leader_epoch_, -1);
 
@@ -48,22 +46,99 @@ TEST_P(TableCallsTest, ABarrierCoversAnAppendThatTimedOut) {
   EXPECT_EQ(Scan(1), (Values{{"k", "new"}}));
 }
 
-TEST_P(TableCallsTest, ABarrierEndsWithItsLeaderEpoch) {
+TEST_P(TableCallsTest, ABarrierEndsWithItsLeadership) {
   WriteWithoutFollower(Replicas::Acks::kAll);
   std::future<Status> barrier = StartBarrier();
-  ASSERT_THAT(table(1).CatchUp(kLong, leader_epoch_), Succeeds());  // so the barrier has seen this epoch too
-
-  Lead(1, {1});
+  Elect(2, {2});
+  Announce({1});
   EXPECT_THAT(barrier.get(), FailsWith(Code::kNotLeader, KafkaError::kNotLeaderOrFollower));
 }
 
-TEST_P(TableCallsTest, CatchUpCoversWritesThatOnlyTheLeaderAcknowledged) {
+TEST_P(TableCallsTest, ABarrierContinuesInTheNextEpochOfItsLeader) {
+  WriteWithoutFollower(Replicas::Acks::kAll);
+  std::future<Status> barrier = StartBarrier();
+  ASSERT_EQ(table(1).Barrier(kBrief, leader_epoch_).code, Code::kTimeout);  // so the first one has seen this epoch
+
+  Lead(1, {1});
+  EXPECT_THAT(barrier.get(), Succeeds());
+  EXPECT_EQ(Scan(1), (Values{{"k", "new"}}));
+}
+
+TEST_P(TableCallsTest, GetCoversWritesThatOnlyTheLeaderAcknowledged) {
   WriteWithoutFollower(Replicas::Acks::kLeader);
-  EXPECT_THAT(table(1).CatchUp(kBrief, leader_epoch_), FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
+  std::optional<std::string> value;
+  EXPECT_THAT(table(1).Get("k", kBrief, value), FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
 
   ShrinkIsr();
-  ASSERT_THAT(table(1).CatchUp(kLong, leader_epoch_), Succeeds());
-  EXPECT_EQ(Scan(1), (Values{{"k", "new"}}));
+  ASSERT_THAT(table(1).Get("k", kLong, value), Succeeds());
+  EXPECT_EQ(value, "new");
+}
+
+TEST_P(TableCallsTest, GetAndScanSeeTheLastAppendAndAppendNothing) {
+  constexpr int kWrites = 50;
+  StartBoth();
+  std::optional<std::string> value;
+  const auto take = [&](std::string_view, std::string_view seen) { return (value = seen).has_value(); };
+  for (int number = 0; number < kWrites; ++number) {
+    Write("k", std::to_string(number));
+    ASSERT_THAT(number % 2 == 0 ? table(1).Get("k", kLong, value) : table(1).Scan("k", kLong, take), Succeeds());
+    ASSERT_EQ(value, std::to_string(number));
+  }
+
+  EXPECT_EQ(LastOffset(), kWrites - 1);
+  EXPECT_THAT(table(2).Get("k", kLong, value), FailsWith(Code::kNotLeader, KafkaError::kNotLeaderOrFollower));
+}
+
+TEST_P(TableCallsTest, AReplacedLeaderPassesNoBarrier) {
+  StartBoth();
+  Write("k", "old");
+  ASSERT_THAT(table(1).Barrier(kLong, leader_epoch_), Succeeds());
+  Lead(2, {2});  // broker 1 does not hear of it
+  Write("k", "new");
+
+  std::optional<std::string> value;
+  const Status status = table(1).Get("k", std::chrono::seconds(1), value);
+  EXPECT_THAT(status, FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
+  EXPECT_THAT(status.message, ::testing::HasSubstr("cannot prove that it still leads"));
+  EXPECT_EQ(Scan(1), (Values{{"k", "old"}}));
+}
+
+TEST_P(TableCallsTest, AnIsrBelowItsMinimumProvesNothing) {
+  base_properties_.clear();
+  StartBoth();
+  ASSERT_THAT(table(1).Barrier(kLong, leader_epoch_), Succeeds());
+  ShrinkIsr();  // broker 2 still fetches
+  EXPECT_EQ(table(1).Barrier(kBrief, leader_epoch_).code, Code::kTimeout);
+
+  std::future<Status> barrier = StartBarrier();
+  state_.isr = {1, 2};
+  ++state_.partition_epoch;
+  Announce({1});
+  EXPECT_THAT(barrier.get(), Succeeds());
+}
+
+TEST_P(TableCallsTest, AnUnansweredRoundShrinksTheIsrAfterItsTimeout) {
+  properties_["replica.lag.time.max.ms"] = "1000";
+  StartBoth();
+  Write("k", "v");
+  StopBroker(2);
+  EXPECT_EQ(table(1).Barrier(kBrief, leader_epoch_).code, Code::kTimeout);
+  EXPECT_TRUE(Eventually([&] { return has_isr_change(); }));
+}
+
+TEST_P(TableCallsTest, WaitsEndInTheOrderOfTheirOffsets) {
+  constexpr int64_t kWaits = 2'000, kRecords = 20;
+  StartAlone();
+  const auto succeeded = std::make_shared<std::atomic<int64_t>>();
+  for (int64_t offset = kWaits - 1; offset >= 0; --offset)
+    table(1).AsyncWaitFor(offset, kLong, [succeeded, offset](const Status& status) {
+      EXPECT_EQ(status.code, offset < kRecords ? Code::kOk : Code::kClosed);
+      EXPECT_TRUE(!status.ok() || offset == (*succeeded)++);
+    });
+  ASSERT_EQ(table(1).WaitFor(kWaits, kBrief).code, Code::kTimeout);  // so all have had their first look
+
+  for (int64_t offset = 0; offset < kRecords; ++offset) Write("k", "v");
+  EXPECT_TRUE(Eventually([&] { return *succeeded == kRecords; }));
 }
 
 TEST_P(TableCallsTest, EachDoneRunsOnceInTheOwnEventLoop) {
@@ -84,7 +159,6 @@ TEST_P(TableCallsTest, EachDoneRunsOnceInTheOwnEventLoop) {
   table(1).AsyncWaitFor(0, kLong, note("first record"));
   table(1).AsyncWaitFor(9, kBrief, note("too brief"));
   table(1).AsyncWaitFor(9, kLong, note("until the end"));
-  table(1).AsyncCatchUp(kLong, note("catch up"));
   table(1).AsyncBarrier(kLong, note("barrier"));
   table(1).AsyncBarrier(kLong, nullptr);
   Bytes batch = Replicas::MakeBatch({{.key = "k", .value = "1"}});
@@ -92,14 +166,13 @@ TEST_P(TableCallsTest, EachDoneRunsOnceInTheOwnEventLoop) {
   ASSERT_THAT(broker(1).Append(state_.partition, batch, Replicas::Acks::kAll, kLong, offset), Succeeds());
   EXPECT_TRUE(Eventually([&] {
     broker(1).RunCallbacks();
-    return results.size() == 4;
+    return results.size() == 3;
   }));
 
   ASSERT_THAT(broker(1).Close(), Succeeds());
   EXPECT_EQ(results, (std::multimap<std::string, Code>{{"first record", Code::kOk},
                                                        {"too brief", Code::kTimeout},
                                                        {"until the end", Code::kClosed},
-                                                       {"catch up", Code::kOk},
                                                        {"barrier", Code::kOk}}));
 }
 
@@ -112,8 +185,8 @@ TEST_P(TableCallsTest, AScanBeginsAtAKey) {
       {"", "k1k2k3"}, {"k2", "k2k3"}, {std::string("k2\0", 3), "k3"}, {"l", ""}};
   for (const auto& [start, expected] : cases) {
     std::string keys;
-    EXPECT_THAT(table(1).ScanFrom("k", start,
-                                  [&](std::string_view key, std::string_view) { return !keys.append(key).empty(); }),
+    EXPECT_THAT(table(1).PeekScanFrom(
+                    "k", start, [&](std::string_view key, std::string_view) { return !keys.append(key).empty(); }),
                 Succeeds());
     EXPECT_EQ(keys, expected) << start;
   }
@@ -138,7 +211,7 @@ TEST_P(TableCallsTest, AScanSeesOneStateWhileTheTableChanges) {
 
   const std::vector<std::pair<std::string, std::string>> expected(model.begin(), model.end());
   std::vector<std::pair<std::string, std::string>> seen;
-  const Status scanned = table(1).Scan("k", [&](std::string_view key, std::string_view value) {
+  const Status scanned = table(1).PeekScan("k", [&](std::string_view key, std::string_view value) {
     if (seen.size() % 20 == 0) change(100);
     seen.emplace_back(key, value);
     return true;
@@ -152,7 +225,8 @@ TEST_P(TableCallsTest, CloseEndsAScanWithoutWaitingForIt) {
   for (int key = 0; key < 20; ++key) Write("k" + std::to_string(key), "v");
   ASSERT_TRUE(Await(1));
 
-  const Status scanned = table(1).Scan("k", [&](std::string_view, std::string_view) { return table(1).Close().ok(); });
+  const Status scanned =
+      table(1).PeekScan("k", [&](std::string_view, std::string_view) { return table(1).Close().ok(); });
   EXPECT_EQ(scanned.code, Code::kClosed);
 }
 
@@ -170,8 +244,7 @@ TEST_P(TableCallsTest, ManyTablesShareOneBackend) {
     Write("k", written);
     for (const std::unique_ptr<Table>& each : tables) {
       std::optional<std::string> value;
-      ASSERT_THAT(each->Barrier(kLong, leader_epoch_), Succeeds());
-      ASSERT_THAT(each->Get("k", value), Succeeds());
+      ASSERT_THAT(each->Get("k", kLong, value), Succeeds());
       EXPECT_EQ(value, written);
     }
   }

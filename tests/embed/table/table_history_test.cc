@@ -137,7 +137,7 @@ class TableHistoryTest : public TabledBrokers, public ::testing::WithParamInterf
 
     const std::string key = *AnyRecord().key;
     std::optional<std::string> value;
-    ASSERT_THAT(table(id).Get(key, value), Succeeds());
+    ASSERT_THAT(table(id).Peek(key, value), Succeeds());
     ASSERT_EQ(value, model_.contains(key) ? std::optional(model_.at(key)) : std::nullopt);
   }
 

@@ -34,16 +34,16 @@ TEST_P(TableTest, GetsAndScansTheLastValues) {
 
   for (const int32_t id : {1, 2}) {
     EXPECT_THAT(Await(id), Optional(Values{{"k", "old"}, {"k1", ""}}));
-    EXPECT_THAT(table(id).Get("", value_), Succeeds());
+    EXPECT_THAT(table(id).Peek("", value_), Succeeds());
     EXPECT_EQ(value_, "old");
-    EXPECT_THAT(table(id).Get("k2", value_), Succeeds());
+    EXPECT_THAT(table(id).Peek("k2", value_), Succeeds());
     EXPECT_EQ(value_, std::nullopt);
   }
   std::string keys;
   const auto first_three = [&](std::string_view key, std::string_view) {
     return keys.append(key).append(",").size() < 5;
   };
-  EXPECT_THAT(table(1).Scan("", first_three), Succeeds());
+  EXPECT_THAT(table(1).PeekScan("", first_three), Succeeds());
   EXPECT_EQ(keys, ",j,k,");
 }
 
@@ -70,12 +70,12 @@ TEST_P(TableTest, NeitherAFollowersRestartNorAnElectionReloadsIt) {
   Start(2);
   OpenTable(2);
   Lead(1, {1, 2});
-  ASSERT_THAT(table(1).CatchUp(kLong, leader_epoch_), Succeeds());
+  ASSERT_THAT(table(1).Barrier(kLong, leader_epoch_), Succeeds());
   EXPECT_EQ(leader_epoch_, state_.leader_epoch);
 
   Lead(2, {1, 2});
-  EXPECT_THAT(table(1).CatchUp(kLong, leader_epoch_), FailsWith(Code::kNotLeader, KafkaError::kNotLeaderOrFollower));
-  ASSERT_THAT(table(2).CatchUp(kLong, leader_epoch_), Succeeds());
+  EXPECT_THAT(table(1).Barrier(kLong, leader_epoch_), FailsWith(Code::kNotLeader, KafkaError::kNotLeaderOrFollower));
+  ASSERT_THAT(table(2).Barrier(kLong, leader_epoch_), Succeeds());
   EXPECT_THAT(Scan(2), Optional(Values{{"k", "1"}}));
   EXPECT_EQ(table(1).progress().records, 1U);
   EXPECT_EQ(table(2).progress().records, 0U);
@@ -88,12 +88,12 @@ TEST_P(TableTest, ANewLeaderCatchesUpOnlyWithItsIsr) {
               Succeeds());
   Elect(1, {1, 2});
   Announce({1});
-  const Status early = table(1).CatchUp(kBrief, leader_epoch_);
+  const Status early = table(1).Barrier(kBrief, leader_epoch_);
   EXPECT_THAT(early, FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
 
   Start(2);
   Announce({2});
-  ASSERT_THAT(table(1).CatchUp(kLong, leader_epoch_), Succeeds());
+  ASSERT_THAT(table(1).Barrier(kLong, leader_epoch_), Succeeds());
   EXPECT_THAT(Scan(1), Optional(Values{{"k", "1"}}));
 }
 
@@ -102,7 +102,7 @@ TEST_P(TableTest, AnOpenTransactionHoldsItBack) {
   ASSERT_TRUE(Await(1));
   PutInTransaction("k1", "aborted", 0, 0);
   Write("k2", "2");
-  EXPECT_THAT(table(1).CatchUp(kBrief, leader_epoch_), FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
+  EXPECT_THAT(table(1).Barrier(kBrief, leader_epoch_), FailsWith(Code::kTimeout, KafkaError::kRequestTimedOut));
   EXPECT_THAT(Scan(1), Optional(Values{}));
 
   EndTransaction(0, /*commit=*/false);
@@ -132,7 +132,7 @@ TEST_P(TableTest, ATopicThatIsCreatedAgainBeginsEmpty) {
   Write("k1", "1");
   ASSERT_TRUE(Await(1));
   ASSERT_THAT(broker(1).Remove(state_), Succeeds());
-  EXPECT_TRUE(Eventually([&] { return table(1).Get("k1", value_).code == Code::kNotFound; }));
+  EXPECT_TRUE(Eventually([&] { return table(1).Peek("k1", value_).code == Code::kNotFound; }));
 
   state_.topic_id = {2};
   Announce({1});
@@ -223,16 +223,19 @@ TEST_P(TableTest, RefusesADirectoryInALogDir) {
   EXPECT_THAT(Table::Open(broker(1), options, other), Succeeds());
 }
 
-TEST_P(TableTest, WarnsOnceIfItsTopicDeletesOldRecords) {
+TEST_P(TableTest, RefusesReadsWhileItsTopicDeletesOldRecords) {
   StartAlone();
-  for (const std::string policy : {"compact", "compact,delete", "delete"}) {
+  for (const std::string policy : {"compact", "compact,delete", "delete", "compact"}) {
+    SCOPED_TRACE(policy);
     ASSERT_THAT(broker(1).Configure("orders", {{"cleanup.policy", policy}, {"retention.bytes", "1000000"}}),
                 Succeeds());
     Write("k", policy);
-    const int warnings = policy == "compact" ? 0 : 1;
-    ASSERT_TRUE(Await(1));
-    EXPECT_TRUE(Eventually([&] { return CountEvents(Severity::kWarning, "by age or size") == warnings; })) << policy;
+    const Code expected = policy == "compact" ? Code::kOk : Code::kRefused;
+    EXPECT_EQ(table(1).Get("k", kLong, value_).code, expected);
+    EXPECT_EQ(value_, expected == Code::kOk ? std::optional(policy) : std::nullopt);
+    EXPECT_TRUE(Eventually([&] { return table(1).Peek("k", value_).code == expected; }));
   }
+  EXPECT_TRUE(Eventually([&] { return CountEvents(Severity::kError, "by age or size") == 1; }));
 }
 
 TEST_P(TableTest, FailsOnlyIfItNeedsDeletedRecords) {
@@ -252,7 +255,7 @@ TEST_P(TableTest, FailsOnlyIfItNeedsDeletedRecords) {
   const Status failed = table(1).WaitFor(2, kLong);
   EXPECT_THAT(failed, FailsWith(Code::kOutOfRange, KafkaError::kOffsetOutOfRange));
   EXPECT_THAT(failed.message, HasSubstr("from offset 2 on, but the log has deleted those below 3"));
-  EXPECT_EQ(table(1).Get("k1", value_).code, Code::kOutOfRange);
+  EXPECT_EQ(table(1).Peek("k1", value_).code, Code::kOutOfRange);
   EXPECT_TRUE(Eventually([&] { return CountEvents(Severity::kError, "gap") == 1; }));
 }
 
@@ -310,7 +313,7 @@ TEST_P(TableTest, OnlyTheHeapNeedsNoDirectory) {
   if (!opened.ok()) return;
 
   ASSERT_THAT(in_memory->WaitFor(0, kLong), Succeeds());
-  EXPECT_THAT(in_memory->Get("k", value_), Succeeds());
+  EXPECT_THAT(in_memory->Peek("k", value_), Succeeds());
   EXPECT_EQ(value_, "1");
 }
 
@@ -322,7 +325,7 @@ TEST_P(TableTest, ClosingTheTableOrItsBrokerEndsAWait) {
   EXPECT_THAT(broker(2).Close(), Succeeds());
   EXPECT_EQ(first.get().code, Code::kClosed);
   EXPECT_EQ(second.get().code, Code::kClosed);
-  EXPECT_EQ(table(1).Get("k", value_).code, Code::kClosed);
+  EXPECT_EQ(table(1).Peek("k", value_).code, Code::kClosed);
 }
 
 TEST_P(TableTest, NeedsNoCallbacksOfAnOwnEventLoop) {

@@ -94,7 +94,7 @@ class TabledBrokers : public WatchedBrokers {
   // Returns the keys that begin with "k"; nullopt: the table does not serve.
   std::optional<Values> Scan(int32_t id) {
     Values values;
-    const Status status = table(id).Scan(
+    const Status status = table(id).PeekScan(
         "k", [&](std::string_view key, std::string_view value) { return values.emplace(key, value).second; });
     return status.ok() ? std::optional(values) : std::nullopt;
   }

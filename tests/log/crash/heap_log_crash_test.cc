@@ -147,5 +147,24 @@ TEST_F(HeapLogCrash, NoFailedCallCostsABatchThatWasApplied) {
   }
 }
 
+TEST_F(HeapLogCrash, APowerCutLosesNothingAfterSyncFile) {
+  const std::vector<Content> expected = Expected();
+  SimulatedDisk disk;
+  ASSERT_EQ(ReplaceFile(disk, kFile, "old format"), absl::OkStatus());
+  const auto backend = Open(disk, /*sync=*/false);
+  ASSERT_TRUE(backend.ok()) << backend.status();
+
+  BlockingIoQueue queue;
+  for (int i = 1; i <= kBatches; ++i) {
+    ASSERT_EQ(ApplyBatch(**backend, i), absl::OkStatus());
+    if (i == kShrinkAfter) {
+      ASSERT_EQ(RunToEnd((*backend)->ShrinkFile(queue)), absl::OkStatus());
+    }
+    ASSERT_EQ(RunToEnd((*backend)->SyncFile(queue)), absl::OkStatus());
+    const std::unique_ptr<SimulatedDisk> left = disk.AfterPowerCut(Survives::kNothing, 0);
+    ASSERT_TRUE(ContentOf(**Open(*left, /*sync=*/false)) == expected[i]) << "batch " << i;
+  }
+}
+
 }  // namespace
 }  // namespace slipstream

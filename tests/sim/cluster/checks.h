@@ -81,6 +81,8 @@ class Checks {
   bool IsNewestLeader(int32_t partition, int32_t node) const {
     return truths_[static_cast<size_t>(partition)].newest_leader == node;
   }
+  // Returns the highest epoch in which some broker has begun to lead.
+  LeaderEpoch NewestEpoch(int32_t partition) const { return truths_[static_cast<size_t>(partition)].newest; }
   // A client saw that a rule is broken. Does not count after an excused loss.
   void OnViolation(const char* rule, int32_t partition, const std::string& what);
   // A consumer got these, with this high watermark.

@@ -35,7 +35,7 @@ class DirectAppends::Append final : private Buffers, public BatchAppend, private
  public:
   Append(DirectAppends& owner, const AppendCall& call, Done done)
       : Buffers{call.batch->bytes},
-        BatchAppend(bytes, TermsOf(call), response),
+        BatchAppend(ByteSpan(bytes), TermsOf(call), response),
         owner_(owner),
         done_(std::move(done)) {}
 
@@ -74,8 +74,8 @@ void DirectAppends::Queue(const AppendCall& call, Done done) {
   if (partition == nullptr || partition->leaving) return append.Refuse(KafkaError::kNotLeaderOrFollower);
 
   ProduceHandler& handler = broker_.service().producer();
-  if (ProduceHandler::BeginsTransaction(*partition, append.batch))  // its coordinator agrees at once
-    append.beginning = handler.EnterTransaction(*partition, append.batch, append.terms.version);
+  if (ProduceHandler::BeginsTransaction(*partition, append.batch()))  // its coordinator agrees at once
+    append.beginning = handler.EnterTransaction(*partition, append.batch(), append.terms.version);
   const bool must_be_unpacked = handler.CheckAndQueue(append, *topic, *partition, io_.get_executor()).has_value();
   SLIP_CHECK(!must_be_unpacked);
 }

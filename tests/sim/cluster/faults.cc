@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "tests/sim/cluster/topic_changes.h"
 
 namespace slipstream::cluster {
 
@@ -125,7 +126,7 @@ void Faults::ChangeSettings() {
   const TopicSettings settings = options_.DrawSettings(random_);
   trace_.Tell("new settings: ", absl::StrJoin(settings, " ", absl::PairFormatter("=")));
   if (controllers_ != nullptr)
-    return controllers_->Ask([&](embedded::ClusterCore& cluster) { cluster.ConfigureTopic(kTopic, settings); });
+    return controllers_->Ask([&](embedded::ClusterCore& cluster) { ReplaceSettings(cluster, settings); });
 
   IncrementalAlterConfigsRequest request;
   request.resources.push_back({.resource_type = ConfigResourceType::kTopic, .resource_name = kTopic});

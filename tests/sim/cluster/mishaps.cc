@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/elections/eligible_replicas.h"
+#include "tests/sim/cluster/topic_changes.h"
 
 namespace slipstream::cluster {
 namespace {
@@ -155,7 +156,7 @@ void Mishaps::Adopt() {
   }
 
   world_.controllers->Ask([this](embedded::ClusterCore& cluster) {
-    if (store_ == Store::kAdopted) cluster.ConfigureTopic(kTopic, world_.options.FirstSettings());
+    if (store_ == Store::kAdopted) ReplaceSettings(cluster, world_.options.FirstSettings());
     if (cluster.context().adoption.number > 0) return;
 
     WantedAdoption wanted;

@@ -319,6 +319,7 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed, bool is_always_embedded) {
   DrawLeaderTroubles(random, o);
   DrawBursts(Random(seed ^ uint64_t{1} << 63), o);
   DrawDamage(Random(seed ^ uint64_t{1} << 53), o);
+  if (random.Chance({1, 2})) o.barrier_every = Ms(random.Between(5, 200));
   return o;
 }
 
@@ -369,14 +370,14 @@ ClusterOptions::Ms ClusterOptions::ResumesWithin() const {
 std::string ClusterOptions::ToString() const {
   return absl::StrCat(
       "nodes ", nodes, ", partitions ", partitions, ", replication factor ", replication_factor, ", min ISR ", min_isr,
-      flushes_each ? ", flush.messages=1" : "", ", session timeout ", session_timeout.count(), " ms, replica lag ",
-      replica_lag_max.count(), " ms, network within ", delay_max.count(), " ms, controller within ",
-      controller_delay_max.count(), " ms, timeout ", request_timeout.count(), " ms, repeated ", repeated.part, "/",
-      repeated.of, ", lost ", lost.part, "/", lost.of, ", producers ", producers, ", ms between: produce ",
-      produce_every.count(), " crash ", crash_every.count(), " kill all ", kill_all_every.count(), " stop ",
-      stop_every.count(), " pause ", pause_every.count(), " cut ", cut_every.count(), " slow disk ",
-      slow_disk_every.count(), " move ", move_every.count(), " take over ", takes_over.part, "/", takes_over.of,
-      " cut at a proposal ", cut_at_proposal.part, "/", cut_at_proposal.of, " rack at a proposal ",
+      ", ms between barriers ", barrier_every.count(), flushes_each ? ", flush.messages=1" : "", ", session timeout ",
+      session_timeout.count(), " ms, replica lag ", replica_lag_max.count(), " ms, network within ", delay_max.count(),
+      " ms, controller within ", controller_delay_max.count(), " ms, timeout ", request_timeout.count(),
+      " ms, repeated ", repeated.part, "/", repeated.of, ", lost ", lost.part, "/", lost.of, ", producers ", producers,
+      ", ms between: produce ", produce_every.count(), " crash ", crash_every.count(), " kill all ",
+      kill_all_every.count(), " stop ", stop_every.count(), " pause ", pause_every.count(), " cut ", cut_every.count(),
+      " slow disk ", slow_disk_every.count(), " move ", move_every.count(), " take over ", takes_over.part, "/",
+      takes_over.of, " cut at a proposal ", cut_at_proposal.part, "/", cut_at_proposal.of, " rack at a proposal ",
       rack_at_proposal.part, "/", rack_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ",
       fails_when_elected.part, "/", fails_when_elected.of, " all lose power ", all_lose_power.part, "/",
       all_lose_power.of, " empty disk ", empty_disk_every.count(), " last loses disk ", last_loses_disk.part, "/",

@@ -127,6 +127,8 @@ struct ClusterOptions {
   bool rereads = false;        // a second consumer goes back to old offsets
   bool Damages() const { return damage_every > Ms(0); }
 
+  Ms barrier_every{0};  // between two proofs of leadership; 0: there are none
+
   static ClusterOptions Draw(uint64_t seed, bool is_always_embedded = false);
   std::string ToString() const;
 

@@ -73,6 +73,7 @@ class Process {
   int64_t broker_epoch() const { return embedded_ != nullptr ? embedded_->host().EpochOf(BrokerId{node_}) : -1; }
   ReplicationThrottles& throttles() { return broker_->throttles(); }
   LogManager& logs() { return broker_->logs(); }
+  DelayedOperations& delayed() { return broker_->service().delayed(); }
   TopicCatalog& catalog() { return broker_->catalog(); }
   // Returns true once the controller has given this process the partition's replica.
   bool HasReplica(const TopicPartition& partition) {

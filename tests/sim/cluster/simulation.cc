@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "log/base/check.h"
+#include "tests/sim/cluster/barriers.h"
 #include "tests/sim/cluster/bursts.h"
 #include "tests/sim/cluster/checks.h"
 #include "tests/sim/cluster/clients.h"
@@ -63,6 +64,7 @@ class ClusterSimulation {
     if (HasEnded()) return;
     StartClients();
     bursts_.Begin();
+    barriers_.Begin();
     mishaps_.Begin();
     faults_.Begin();
     leader_troubles_.Begin();
@@ -76,6 +78,7 @@ class ClusterSimulation {
       Start(probes_.emplace_back(&AddClient())->Probe(partition));
     ExpectAcknowledgements(options_.request_timeout + kProducesOn);
     bursts_.Stop();
+    barriers_.Stop();
     if (options_.loses_joiner) LoseJoiner();
     if (options_.ends_with_leader_trouble && !HasDamage()) TroubleLeader();
     // Faults may have left no time for a single record, and such a run would show little.
@@ -131,6 +134,7 @@ class ClusterSimulation {
     outcome.adoptions = mishaps_.counts().adoptions;
     outcome.left_out = mishaps_.counts().left_out;
     outcome.damage = damage_checks_.counts();
+    outcome.proofs = barriers_.proofs();
     outcome.bursts = bursts_.counts();
     outcome.virtual_time = std::chrono::duration_cast<Ms>(scheduler_.clock().Now().time_since_epoch());
     return outcome;
@@ -146,7 +150,8 @@ class ClusterSimulation {
   std::string Unsettled() const {
     std::vector<Process*> processes{nullptr};
     for (const std::unique_ptr<Node>& node : nodes_) processes.push_back(node->process.get());
-    return checks_.Unsettled(processes) + bursts_.Unsettled() + damage_checks_.Unsettled() + UnsettledOtherTopic();
+    return checks_.Unsettled(processes) + bursts_.Unsettled() + barriers_.Unsettled() + damage_checks_.Unsettled() +
+           UnsettledOtherTopic();
   }
 
   std::string UnsettledOtherTopic() const {
@@ -503,6 +508,7 @@ class ClusterSimulation {
   std::vector<std::unique_ptr<Client>> clients_;
   Mishaps mishaps_{world_, nodes_, checks_, contents_, faults_};
   Bursts bursts_{world_, nodes_, checks_, faults_};
+  Barriers barriers_{world_, nodes_, checks_};
   std::vector<Client*> probes_;  // by partition
   uint64_t lost_joiners_ = 0, recoveries_in_segments_ = 0;
   int clients_running_ = 0;
@@ -532,6 +538,7 @@ void Outcome::Add(const Outcome& other) {
   late_replies += other.late_replies;
   wrong_stores += other.wrong_stores;
   replayed_states += other.replayed_states;
+  proofs += other.proofs;
   refused_elections += other.refused_elections;
   stale_copies += other.stale_copies;
   adoptions += other.adoptions;
@@ -551,7 +558,7 @@ std::string Outcome::ToString() const {
       cut_off_replaced, " cut-off leaders replaced, ", hung_passed_over, " hung followers passed over, ",
       recoveries_in_segments, " recoveries within a segment, longest stall ", longest_stall.count(), " ms, ",
       failed_stores, " failed stores, ", late_replies, " replies of replaced controllers, ", wrong_stores,
-      " wrong stores, ", replayed_states, " replayed states, ", refused_elections,
+      " wrong stores, ", replayed_states, " replayed states, ", proofs, " proofs of leadership, ", refused_elections,
       " elections refused to other disks, ", stale_copies, " stale copies, ", adoptions, " adoptions, ", left_out,
       " brokers left out, ", damage.ToString(), ", ", bursts.ToString(), ", ", groups.count, " writes of up to ",
       groups.batches_max, " batches, of which ", groups.failed, " failed", ", hash ", absl::Hex(hash));

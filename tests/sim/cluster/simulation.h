@@ -21,6 +21,7 @@ struct Outcome {
   uint64_t recoveries_in_segments = 0;  // of logs, from a snapshot in the middle of a segment
   uint64_t failed_stores = 0, late_replies = 0, wrong_stores = 0;  // see Controllers::Counts
   uint64_t replayed_states = 0;
+  uint64_t proofs = 0;                               // of leadership
   uint64_t hung_replaced = 0, cut_off_replaced = 0;  // leaders, after all other faults
   uint64_t hung_passed_over = 0;                     // followers that the leader has needed to commit
   std::chrono::milliseconds longest_stall{0};        // of a write, when a broker asked its writer

@@ -40,6 +40,11 @@ TEST(ClusterSimulation, Inv31_TheFirstSeedsRemoveTombstonesMarkersAndRecords) {
                      [](const Outcome& all) { return all.confirmed_deletions > 0; });
 }
 
+TEST(ClusterSimulation, TheFirstSeedsProveLeadership) {
+  ExpectOfFirstSeeds([](const ClusterOptions& o) { return o.barrier_every.count() > 0; },
+                     [](const Outcome& all) { return all.proofs > 100; });
+}
+
 TEST(ClusterSimulation, Inv32_TheFirstSeedsKillAJoiningFollower) {
   ExpectOfFirstSeeds([](const ClusterOptions& o) { return o.loses_joiner; },
                      [](const Outcome& all) { return all.lost_joiners > 0; });
