@@ -1,5 +1,6 @@
 #include "controller/topic_rules.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -12,6 +13,8 @@
 
 namespace slipstream {
 namespace {
+
+constexpr char kMinIsr[] = "min.insync.replicas";
 
 constexpr int32_t kPartitionsMax = 10'000;  // of a topic, as with Kafka
 
@@ -66,7 +69,47 @@ ApiError CheckNewName(const std::string& topic, const ControllerContext& context
   return {};
 }
 
+const std::vector<BrokerId>& TargetOf(const TopicPartition& partition, const ControllerContext& context) {
+  const auto change = context.reassignments.find(partition);
+  return change == context.reassignments.end() ? context.assignments.at(partition) : change->second.target;
+}
+
+TopicSettings SettingsOf(const std::string& topic, const ControllerContext& context) {
+  const auto settings = context.topic_settings.find(topic);
+  return settings == context.topic_settings.end() ? TopicSettings() : settings->second;
+}
+
+// Returns `plan`, or its refusal by CheckWrittenMinIsr.
+PartitionPlan IfEnough(PartitionPlan plan, const TopicSettings& settings, const NewTopicDefaults& defaults) {
+  for (const std::vector<BrokerId>& replicas : plan.replicas)
+    if (ApiError few = CheckWrittenMinIsr(replicas.size(), settings, defaults); !few.ok()) return {std::move(few)};
+  return plan;
+}
+
 }  // namespace
+
+ApiError CheckWrittenMinIsr(size_t replicas, const TopicSettings& settings, const NewTopicDefaults& defaults) {
+  int32_t min_isr = defaults.written_min_isr;
+  if (const auto own = settings.find(kMinIsr); own != settings.end() && !absl::SimpleAtoi(own->second, &min_isr))
+    return {};  // the check of the settings refuses that
+  return CheckEnoughReplicas(static_cast<int64_t>(replicas), min_isr);
+}
+
+ApiError CheckTarget(const TopicPartition& partition, size_t replicas, const NewTopicDefaults& defaults,
+                     const ControllerContext& context) {
+  if (replicas == 0 || !context.assignments.contains(partition) || replicas >= context.OriginOf(partition).size())
+    return {};
+  return CheckWrittenMinIsr(replicas, SettingsOf(partition.topic, context), defaults);
+}
+
+ApiError CheckNewMinIsr(const std::string& topic, const TopicSettings& settings, const ControllerContext& context) {
+  const auto wanted = settings.find(kMinIsr);
+  if (wanted == settings.end() || wanted->second == SettingsOf(topic, context)[kMinIsr]) return {};
+
+  for (const TopicPartition& partition : context.PartitionsOf(topic))
+    if (ApiError few = CheckWrittenMinIsr(TargetOf(partition, context).size(), settings, {}); !few.ok()) return few;
+  return {};
+}
 
 ApiError CheckTopicExists(const std::string& topic, const ControllerContext& context) {
   if (context.HasTopic(topic)) return {};
@@ -75,27 +118,21 @@ ApiError CheckTopicExists(const std::string& topic, const ControllerContext& con
 
 PartitionPlan PlanTopic(const WantedTopic& topic, const NewTopicDefaults& defaults, const ControllerContext& context) {
   if (ApiError name = CheckNewName(topic.name, context); !name.ok()) return {std::move(name)};
-  TopicConfig written = defaults.config;
-  written.min_isr = defaults.written_min_isr;
-  const absl::StatusOr<TopicConfig> config = ApplyTopicSettings(topic.settings, written);
+  const absl::StatusOr<TopicConfig> config = ApplyTopicSettings(topic.settings, defaults.config);
   if (!config.ok()) return RefusedPlan(KafkaError::kInvalidConfig, std::string(config.status().message()));
   const int64_t partitions = topic.replicas.empty() ? topic.partitions : std::ssize(topic.replicas);
   if (partitions < 1 || partitions > kPartitionsMax)
     return RefusedPlan(KafkaError::kInvalidPartitions,
                        absl::StrCat(partitions, " partitions, 1 to ", kPartitionsMax, " work"));
 
-  if (!topic.replicas.empty()) {
-    PartitionPlan plan = PlanAsWanted(topic.replicas, context);
-    for (const std::vector<BrokerId>& replicas : plan.replicas)
-      if (ApiError few = CheckEnoughReplicas(std::ssize(replicas), config->min_isr); !few.ok()) return {std::move(few)};
-    return plan;
-  }
+  if (!topic.replicas.empty()) return IfEnough(PlanAsWanted(topic.replicas, context), topic.settings, defaults);
 
   const int16_t factor = topic.replication_factor == -1 ? defaults.replication_factor : topic.replication_factor;
   if (factor < 1)
     return RefusedPlan(KafkaError::kInvalidReplicationFactor,
                        absl::StrCat("replication factor ", factor, " is below 1"));
-  if (ApiError few = CheckEnoughReplicas(factor, config->min_isr); !few.ok()) return {std::move(few)};
+  if (ApiError few = CheckWrittenMinIsr(static_cast<size_t>(factor), topic.settings, defaults); !few.ok())
+    return {std::move(few)};
 
   const Racks racks = RacksOfStaying(context);
   const std::vector<BrokerId> alive = AlternateRacks(racks);
@@ -109,7 +146,7 @@ PartitionPlan PlanTopic(const WantedTopic& topic, const NewTopicDefaults& defaul
 }
 
 PartitionPlan PlanMorePartitions(const std::string& topic, int32_t count, const ReplicaLists* wanted,
-                                 const ControllerContext& context) {
+                                 const NewTopicDefaults& defaults, const ControllerContext& context) {
   if (ApiError missing = CheckTopicExists(topic, context); !missing.ok()) return {std::move(missing)};
   const auto there = static_cast<int32_t>(context.PartitionsOf(topic).size());
   if (count <= there || count > kPartitionsMax)
@@ -120,22 +157,27 @@ PartitionPlan PlanMorePartitions(const std::string& topic, int32_t count, const 
   const Racks racks = RacksOfStaying(context);
   const std::vector<BrokerId> alive = AlternateRacks(racks);
   if (wanted != nullptr) {
-    if (std::ssize(*wanted) == count - there) return PlanAsWanted(*wanted, context);
+    if (std::ssize(*wanted) == count - there)
+      return IfEnough(PlanAsWanted(*wanted, context), SettingsOf(topic, context), defaults);
     return RefusedPlan(KafkaError::kInvalidReplicaAssignment,
                        absl::StrCat(count - there, " new partitions, but replica assignments for ", wanted->size()));
   }
 
-  const std::vector<BrokerId>& first = context.OriginOf({topic, 0});
-  if (first.size() > alive.size())
+  // A topic that is being reassigned gets the larger of its factors.
+  size_t factor = 0;
+  for (const TopicPartition& partition : context.PartitionsOf(topic))
+    factor = std::max(factor, TargetOf(partition, context).size());
+  if (ApiError few = CheckWrittenMinIsr(factor, SettingsOf(topic, context), defaults); !few.ok())
+    return {std::move(few)};
+  if (factor > alive.size())
     return RefusedPlan(
         KafkaError::kInvalidReplicationFactor,
-        absl::StrCat("the topic has ", first.size(), " replicas, and only ", alive.size(), " brokers are alive"));
+        absl::StrCat("the topic has ", factor, " replicas, and only ", alive.size(), " brokers are alive"));
 
   // Continues the topic's own turns, so that its leaders stay balanced.
-  const auto next_turn = (std::ranges::find(alive, first.front()) - alive.begin()) + there - 1;
-  return {
-      {},
-      SpreadReplicas(alive, static_cast<size_t>(next_turn), count - there, static_cast<int16_t>(first.size()), racks)};
+  const auto next_turn = (std::ranges::find(alive, context.OriginOf({topic, 0}).front()) - alive.begin()) + there - 1;
+  return {{},
+          SpreadReplicas(alive, static_cast<size_t>(next_turn), count - there, static_cast<int16_t>(factor), racks)};
 }
 
 }  // namespace slipstream

@@ -39,9 +39,17 @@ struct NewTopicDefaults {
 };
 
 ApiError CheckTopicExists(const std::string& topic, const ControllerContext& context);
+// Refuses fewer replicas than a min.insync.replicas that a user has set, in `settings` or for a broker. The cap at a
+// partition's replicas would otherwise lower it silently.
+ApiError CheckWrittenMinIsr(size_t replicas, const TopicSettings& settings, const NewTopicDefaults& defaults);
+// The same for the target of a reassignment. It may stay as small as it is.
+ApiError CheckTarget(const TopicPartition& partition, size_t replicas, const NewTopicDefaults& defaults,
+                     const ControllerContext& context);
+// The same for a topic's new min.insync.replicas.
+ApiError CheckNewMinIsr(const std::string& topic, const TopicSettings& settings, const ControllerContext& context);
 PartitionPlan PlanTopic(const WantedTopic& topic, const NewTopicDefaults& defaults, const ControllerContext& context);
 // `count`: of the old and the new partitions. `wanted`: the replicas of the new ones; nullptr: any.
 PartitionPlan PlanMorePartitions(const std::string& topic, int32_t count, const ReplicaLists* wanted,
-                                 const ControllerContext& context);
+                                 const NewTopicDefaults& defaults, const ControllerContext& context);
 
 }  // namespace slipstream

@@ -64,11 +64,7 @@ ClusterCore::ClusterCore(ClusterConfig config, StoredCluster stored, PieceLog pi
       timeouts_(config_.session_timeout),
       last_ticket_(FirstTicketOf(context().controller_epoch)) {}
 
-PartitionPlan ClusterCore::CreateTopic(const WantedTopic& topic, bool validate_only) {
-  // Otherwise the first brokers that find a new controller would get all replicas.
-  if (topic.replicas.empty() && !context().topic_ids.contains(topic.name) && !context().awaited.empty())
-    return {ExplainWaiting()};
-
+NewTopicDefaults ClusterCore::TopicDefaults() const {
   NewTopicDefaults defaults{.config = config_.topic_defaults};
   if (config_.has_written_min_isr) defaults.written_min_isr = config_.topic_defaults.min_isr;
   for (const auto& [broker, live] : context().brokers) {
@@ -76,8 +72,15 @@ PartitionPlan ClusterCore::CreateTopic(const WantedTopic& topic, bool validate_o
     if (session.has_written_min_isr)
       defaults.written_min_isr = std::max(defaults.written_min_isr, session.profile.min_isr);
   }
+  return defaults;
+}
 
-  PartitionPlan plan = PlanTopic(topic, defaults, context());
+PartitionPlan ClusterCore::CreateTopic(const WantedTopic& topic, bool validate_only) {
+  // Otherwise the first brokers that find a new controller would get all replicas.
+  if (topic.replicas.empty() && !context().topic_ids.contains(topic.name) && !context().awaited.empty())
+    return {ExplainWaiting()};
+
+  PartitionPlan plan = PlanTopic(topic, TopicDefaults(), context());
   if (plan.error.ok() && !validate_only)
     controller_.CreateTopic(topic.name, config_.new_id(), plan.replicas, topic.settings);
   return plan;
@@ -86,7 +89,7 @@ PartitionPlan ClusterCore::CreateTopic(const WantedTopic& topic, bool validate_o
 ApiError ClusterCore::WidenTopic(const std::string& topic, int32_t partitions) {
   if (!context().awaited.empty()) return ExplainWaiting();
 
-  const PartitionPlan plan = PlanMorePartitions(topic, partitions, nullptr, context());
+  const PartitionPlan plan = PlanMorePartitions(topic, partitions, nullptr, TopicDefaults(), context());
   if (plan.error.ok()) controller_.AddPartitions(topic, plan.replicas);
   return plan.error;
 }
@@ -109,6 +112,7 @@ ApiError ClusterCore::AlterTopic(const std::string& topic, const SettingChanges&
   }
   if (const absl::Status checked = CheckTopicSettings(after, before, config_.topic_defaults); !checked.ok())
     return {KafkaError::kInvalidConfig, std::string(checked.message())};
+  if (ApiError few = CheckNewMinIsr(topic, after, context()); !few.ok()) return few;
 
   if (after != before) controller_.ConfigureTopic(topic, std::move(after));
   return {};
@@ -125,6 +129,7 @@ ApiError ClusterCore::Reassign(const TopicPartition& partition, const std::vecto
   if (throttle < 1 && throttle != kNoThrottle)
     return {KafkaError::kInvalidConfig,
             absl::StrCat("the throttle is ", throttle, ": it must be at least 1 byte per second, or -1 for none")};
+  if (ApiError few = CheckTarget(partition, replicas.size(), TopicDefaults(), context()); !few.ok()) return few;
 
   ApiError begun = controller_.Reassign(partition, replicas.empty() ? std::nullopt : std::optional(replicas));
   if (begun.ok()) throttles_[partition] = throttle;

@@ -106,6 +106,7 @@ class ClusterCore {
   ClusterCore(ClusterConfig config, StoredCluster stored, PieceLog pieces);
   void Notice(std::string line);
   ReplyHead HeadFor(const Uuid& incarnation, int64_t sequence, Verdict verdict, int64_t ticket) const;
+  NewTopicDefaults TopicDefaults() const;
   ApiError ExplainWaiting() const;  // REQUIRES: a broker is awaited
   void ExpireSessions(TimePoint now);
   Delta TakeDelta();

@@ -84,10 +84,11 @@ PartitionPlan ControllerService::Plan(const CreatableTopic& topic) const {
 }
 
 PartitionPlan ControllerService::Plan(const CreatePartitionsTopic& topic) const {
-  if (!topic.assignments) return PlanMorePartitions(topic.name, topic.count, nullptr, context());
+  if (!topic.assignments)
+    return PlanMorePartitions(topic.name, topic.count, nullptr, config_.topic_defaults, context());
   ReplicaLists wanted;
   for (const CreatePartitionsAssignment& assignment : *topic.assignments) wanted.push_back(assignment.broker_ids);
-  return PlanMorePartitions(topic.name, topic.count, &wanted, context());
+  return PlanMorePartitions(topic.name, topic.count, &wanted, config_.topic_defaults, context());
 }
 
 void ControllerService::Handle(const CreatePartitionsRequest& request, CreatePartitionsResponse& response) {
@@ -260,7 +261,9 @@ void ControllerService::Handle(const AlterPartitionReassignmentsRequest& request
                  "the request does not allow changing the replication factor");
         continue;
       }
-      SetError(answer, controller_.Reassign(partition, asked.replicas));
+      const size_t replicas = asked.replicas ? asked.replicas->size() : 0;
+      const ApiError few = CheckTarget(partition, replicas, config_.topic_defaults, context());
+      SetError(answer, few.ok() ? controller_.Reassign(partition, asked.replicas) : few);
     }
   }
   const ApiError stored = StoreAndSend(controller_.TakeRequests());

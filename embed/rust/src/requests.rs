@@ -329,7 +329,7 @@ impl Replicas {
     }
 
     /// DeleteRecords: deletes those below `offset`; -1: below the high watermark.
-    /// It waits up to 2 seconds for the in-sync replicas, and then succeeds without them.
+    /// It succeeds once the in-sync replicas have stored that, and waits up to 30 seconds. After an error, call it again.
     pub fn delete_records(&self, partition: &Partition, offset: i64) -> Result<()> {
         call!(slipstream_replicas_delete_records(self.handle, &partition.0, offset))
     }

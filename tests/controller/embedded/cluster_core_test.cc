@@ -70,6 +70,20 @@ TEST_F(EmbeddedClusterTest, ALeaderHearsHowManyReplicasAGrowingPartitionHad) {
   EXPECT_EQ(member(1).roles.at(small).earlier_replicas, 1);
 }
 
+TEST_F(EmbeddedClusterTest, NoChangeLeavesFewerReplicasThanAWrittenMinIsr) {
+  const SettingChanges two = {{"min.insync.replicas", "2"}};
+  ASSERT_TRUE(cluster->AlterTopic("orders", two).ok());
+  EXPECT_EQ(cluster->Reassign(orders_, Ids({1})).code, KafkaError::kInvalidReplicationFactor);
+  EXPECT_TRUE(cluster->Reassign(orders_, Ids({1, 2})).ok());
+
+  ASSERT_TRUE(cluster->CreateTopic({.name = "small", .replicas = {Ids({1})}}).error.ok());
+  EXPECT_EQ(cluster->AlterTopic("small", two).code, KafkaError::kInvalidReplicationFactor);
+  ASSERT_TRUE(cluster->Reassign({"small", 0}, Ids({1, 2, 3})).ok());
+  EXPECT_TRUE(cluster->AlterTopic("small", two).ok());
+  ASSERT_TRUE(cluster->WidenTopic("small", 2).ok());
+  EXPECT_EQ(cluster->context().assignments.at({"small", 1}).size(), 3u);
+}
+
 TEST_F(EmbeddedClusterTest, Cm02_AReplacedControllerNeitherStoresNorChangesRoles) {
   const Leadership before = led();
   const std::unique_ptr<ClusterCore> old = std::move(cluster);
@@ -430,7 +444,7 @@ TEST(LostStore, LateReportsGiveItsControllerNoMember) {
     model.Send(report);
     model.Deliver(model.Store());
   }
-  ASSERT_TRUE(model.cluster->CreateTopic({.name = "t"}).error.ok());
+  ASSERT_TRUE(model.cluster->CreateTopic({.name = "t", .replication_factor = 1}).error.ok());
   EXPECT_TRUE(absl::IsAborted(member.Apply(model.Store().at(0).bytes)));
   EXPECT_TRUE(member.core.image().topics.empty());
 }

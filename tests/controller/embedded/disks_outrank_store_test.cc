@@ -317,7 +317,7 @@ TEST_F(DisksOutrankStoreTest, Cm12_ADeadBrokerDeletesItsLogWhenItReturns) {
   Kill({3});
   ASSERT_TRUE(cluster->DeleteTopic("orders").ok());
   Settle();
-  ASSERT_TRUE(cluster->CreateTopic({.name = "orders"}).error.ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "orders", .replication_factor = 2}).error.ok());
   Settle();
   EXPECT_EQ(cluster->image().brokers.at(kThree).deleted_logs.size(), 1u);
 
@@ -342,16 +342,9 @@ TEST_F(DisksOutrankStoreTest, Cm12_AStoredDeletionSparesAnotherTopicsLog) {
 TEST_F(DisksOutrankStoreTest, Cm12_PlacementSkipsABrokerThatHasLeft) {
   members.at(3).core.Leave();
   Settle();
-  ASSERT_TRUE(cluster->CreateTopic({.name = "later", .partitions = 3}).error.ok());
+  ASSERT_TRUE(cluster->CreateTopic({.name = "later", .partitions = 3, .replication_factor = 2}).error.ok());
   for (const TopicPartition& partition : cluster->context().PartitionsOf("later"))
     EXPECT_THAT(cluster->context().assignments.at(partition), ::testing::UnorderedElementsAre(kOne, kTwo));
-}
-
-TEST_F(DisksOutrankStoreTest, AReplicatedTopicThatAcknowledgesOneCopyIsNoticed) {
-  ASSERT_TRUE(cluster->CreateTopic({.name = "single", .replication_factor = 1}).error.ok());
-  EXPECT_THAT(cluster->TakeNotices(), ::testing::Not(Contains(HasSubstr("min.insync.replicas"))));
-  ASSERT_TRUE(cluster->CreateTopic({.name = "later"}).error.ok());
-  EXPECT_THAT(cluster->TakeNotices(), Contains(HasSubstr("topic later has min.insync.replicas=1")));
 }
 
 }  // namespace

@@ -51,7 +51,9 @@ TEST(PiecesTest, Cm03_AChangeCountsOnlyWithItsLastPiece) {
   ModelMembers model(2, kPieceBytesMin);
   const int64_t first_number = model.store.pieces.begin()->first;
   for (int topic = 0; topic < 6; ++topic) {
-    ASSERT_TRUE(model.cluster->CreateTopic({.name = absl::StrCat("topic", topic), .partitions = 2}).error.ok());
+    ASSERT_TRUE(
+        model.cluster->CreateTopic({.name = absl::StrCat("topic", topic), .partitions = 2, .replication_factor = 2})
+            .error.ok());
     for (const Piece& piece : model.cluster->TakeChange(model.now)) {
       // The controller dies here, and its successor appends after the unfinished change.
       ModelStore torn = model.store;

@@ -391,8 +391,8 @@ TEST_F(ControllerServiceTest, TopicsGetNumPartitionsIfTheClientDoesNotSayHowMany
       *ControllerService::Open(io_, SystemFileIo(), {.log_dir = dir.path(), .num_partitions = 4}, [](const auto&) {});
   Register(k1);
   CreateTopicsRequest create;
-  create.topics.push_back({.name = "u", .num_partitions = -1, .replication_factor = -1});
-  create.topics.push_back({.name = "two", .num_partitions = 2, .replication_factor = -1});
+  create.topics.push_back({.name = "u", .num_partitions = -1, .replication_factor = 1});
+  create.topics.push_back({.name = "two", .num_partitions = 2, .replication_factor = 1});
   const std::vector<CreatableTopicResult> created = Ask(create).topics;
   EXPECT_EQ(created[0].num_partitions, 4);
   EXPECT_EQ(created[1].num_partitions, 2);
