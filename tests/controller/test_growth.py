@@ -3,10 +3,9 @@
 import itertools
 import signal
 
-from tests.controller.test_leader_hints import NO_TAGS, for_the_partition
-from tests.support.api_keys import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS
+from tests.controller.flexible_requests import reassignment
+from tests.support.api_keys import CREATE_TOPICS
 from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
-from tests.support.messages import unsigned
 from tests.support.program_runs import LONG_SESSIONS, ProgramTestCase, wait_until
 
 LEADER, *ADDED = REPLICAS = 2, 3, 4
@@ -34,7 +33,7 @@ class GrowthTest(ProgramTestCase):
         for broker in ADDED:
             self.addCleanup(brokers[broker].kill)
             brokers[broker].process.send_signal(signal.SIGSTOP)
-        admin.send(request(ALTER_PARTITION_REASSIGNMENTS, 0, NO_TAGS + int32(30_000) + for_the_partition(unsigned(4) + b"".join(map(int32, REPLICAS)))))
+        admin.send(reassignment(REPLICAS))
         wait_until(lambda: len(write_and_describe().replicas) == 3, "the leader knows the new replicas")
         for _ in range(20):
             self.assertEqual(write_and_describe().isr, [LEADER])

@@ -3,19 +3,14 @@
 import os
 import signal
 
-from tests.support.api_keys import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, PRODUCE
+from tests.controller.flexible_requests import NO_TAGS, NULL, for_the_partition, reassignment
+from tests.support.api_keys import CREATE_TOPICS, ELECT_LEADERS, PRODUCE
 from tests.support.kafka_wire import WireClient, array, int8, int16, int32, request, string
 from tests.support.messages import unsigned
 from tests.support.program_runs import LONG_SESSIONS, ProgramTestCase, wait_until
 from tests.support.record_batches import encode_batch
 
 OLD, NEW, FROZEN = REPLICAS = 2, 3, 4
-NO_TAGS = NULL = b"\0"
-
-
-def for_the_partition(fields):
-    """Returns the end of a flexible request about t-0."""
-    return unsigned(2) + unsigned(2) + b"t" + unsigned(2) + int32(0) + fields + 3 * NO_TAGS
 
 
 class LeaderHintsTest(ProgramTestCase):
@@ -43,8 +38,7 @@ class LeaderHintsTest(ProgramTestCase):
         wait_until(lambda: any(file.stat().st_size for file in self.brokers[OLD].log_dir.glob("t-0/*.log")), "the leader has the batch")
 
     def reassign(self, *replicas):
-        order = unsigned(len(replicas) + 1) + b"".join(map(int32, replicas))
-        self.admin.call(request(ALTER_PARTITION_REASSIGNMENTS, 0, NO_TAGS + int32(30_000) + for_the_partition(order)))
+        self.admin.call(reassignment(replicas))
 
     def assert_new_leader_is_named(self):
         host, port = self.brokers[NEW].address.split(":")

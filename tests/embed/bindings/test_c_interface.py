@@ -5,7 +5,7 @@ import re
 import subprocess
 import unittest
 
-from tests.embed.bindings.test_declarations import HEADERS, functions_in
+from tests.embed.bindings.c_headers import HEADERS, functions_in
 from tests.support.program_runs import ROOT, program
 
 COMPILERS = "gcc", "clang-22"

@@ -3,9 +3,9 @@
 import re
 import subprocess
 import unittest
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+from tests.embed.bindings.c_headers import HEADERS, ROOT, code_of, functions_in
+
 CRATE = ROOT / "embed" / "rust"
 # Both call a more general function instead.
 NOT_WRAPPED = {"slipstream_controller_spread_replicas", "slipstream_reader_of_batches", "slipstream_reader_of_event"}
@@ -23,20 +23,9 @@ RESULTS_OF_BEGIN = {f"slipstream_event.{field}" for field in ("results", "result
 # Go's Records takes the offset as an argument.
 FIELDS_NOT_IN_GO = RESULTS_OF_BEGIN | {"slipstream_fetched.offset"}
 
-
-def code_of(paths):
-    """Returns the files without their comments, and with a form feed between them."""
-    return re.sub(r"//.*", "", "\n\f".join(path.read_text() for path in sorted(paths)))
-
-
-HEADERS = code_of((ROOT / "include" / "slipstream" / "c").glob("*.h"))
 RUST = code_of(path for path in (CRATE / "src").glob("*.rs") if path.name != "sys.rs")
 GO = code_of(path for path in (ROOT / "embed" / "go").iterdir() if path.suffix in {".go", ".h"} and not path.name.endswith("_test.go"))
 EXPORTED = set(re.findall(r"(slipstream_\w+);", (ROOT / "cmake" / "slipstream.map").read_text()))
-
-
-def functions_in(code):
-    return set(re.findall(r"(slipstream_\w+)\(", code))
 
 
 def blocking_forms_of(functions):

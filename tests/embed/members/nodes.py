@@ -29,8 +29,8 @@ def build_node(sources: Path, build: Path, output: Path) -> Path:
     flags = subprocess.run(["env", f"PKG_CONFIG_PATH={build}", "pkg-config", f"--define-variable=libdir={build}",
                             f"--define-variable=includedir={sources / 'include'}", "--cflags", "--libs", *packages],
                            capture_output=True, text=True, check=True).stdout
-    subprocess.run(["c++", "-std=c++20", "-DOF_AN_EARLIER_RELEASE", *(["-DWITH_ROCKSDB"] if with_rocksdb else []), Path(__file__).with_name("member_node.cc"),
-                    *shlex.split(flags), "-o", output], check=True, timeout=600)
+    subprocess.run(["c++", "-std=c++20", "-DOF_AN_EARLIER_RELEASE", *(["-DWITH_ROCKSDB"] if with_rocksdb else []),
+                    Path(__file__).with_name("member_node.cc"), *shlex.split(flags), "-o", output], check=True, timeout=600)
     return output
 
 
