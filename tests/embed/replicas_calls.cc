@@ -41,7 +41,7 @@ Replicas::Options OptionsOf(int32_t broker, const std::filesystem::path& directo
   options.cluster_id = "calls";
   options.log_dirs = {directory / std::to_string(broker)};
   options.listen = "127.0.0.1:0";
-  options.properties = {{"replica.lag.time.max.ms", "500ms"}};
+  options.properties = {{"replica.lag.time.max.ms", "500ms"}, {"min.insync.replicas", "1"}};
   options.on_isr_changes = [&asked](const std::vector<Replicas::IsrChange>& changes) {
     const std::lock_guard guard(asked.mutex);
     asked.changes.insert(asked.changes.end(), changes.begin(), changes.end());
@@ -94,7 +94,8 @@ void AStateThatCannotBeIsRefused(Replicas& broker) {
 
 void ALeaderAppendsAndAsksForTheIsr(Replicas& leader, Replicas& follower, Asked& asked) {
   int64_t offset = -1;
-  std::vector<std::byte> batch = BatchOf("a");
+  const std::vector<std::byte> as_made = BatchOf("a");
+  std::vector<std::byte> batch = as_made;
   CHECK_STATUS(leader.Append(kFirst, batch, Acks::kLeader, kPatience, offset), Code::kNotFound, "no such replica");
   Replicas::State second = Initial();
   second.partition = kSecond;
@@ -139,7 +140,7 @@ void ALeaderAppendsAndAsksForTheIsr(Replicas& leader, Replicas& follower, Asked&
   CHECK(follower.replicas().front().log_end == 2);
   WAIT_UNTIL(follower.replicas().front().high_watermark == 2);
   CHECK_STATUS(follower.Read(kFirst, 1, 1, fetched), Code::kOk, "");
-  CHECK(fetched.records.batches.size() == batch.size() && batch == BatchOf("a"));
+  CHECK(fetched.records.batches.size() == batch.size() && batch == as_made);
   CHECK_STATUS(leader.Append(kFirst, batch, Acks::kAll, kPatience, offset), Code::kOk, "");
   CHECK(offset == 2);
 }
