@@ -41,7 +41,7 @@ class AppendCall final : public BatchAppend, public TimingWheel::Timer {
 class AppendCalls {
  public:
   AppendCalls() = default;
-  AppendCalls(AppendCalls&&) = default;
+  AppendCalls(AppendCalls&&) noexcept = default;
   AppendCalls& operator=(AppendCalls&&) = delete;
   ~AppendCalls() { calls_.clear_and_dispose(std::default_delete<AppendCall>()); }
 

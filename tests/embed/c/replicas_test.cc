@@ -74,7 +74,8 @@ TEST(CReplicas, BatchStaysUnchangedAlsoIfBorrowed) {
   broker.Become(StateOf({1, {1}}));
   broker.BeginAppend(BatchOf({"a"}));  // which is gone before the event
   EXPECT_EQ(broker.Next(SLIPSTREAM_EVENT_APPENDED)->code, SLIPSTREAM_OK);
-  const Bytes batch = BatchOf({"b"}), before = batch;
+  const Bytes batch = BatchOf({"b"});
+  const Bytes before(batch.begin(), batch.end());
   EXPECT_EQ(broker.Append(batch)->appended->offset, 1);
   const slipstream_append_request request = {
       .size = sizeof request, .flags = SLIPSTREAM_BORROW | SLIPSTREAM_FLUSH, .partition = kOrders};

@@ -24,12 +24,16 @@ TEST(ClusterSimulation, Inv28_StrayLogsGiveTheSameHashToo) {
   }
 }
 
-// Runs the first seeds that `selects`, until their outcomes together `suffice`.
+// Runs the first seeds that `selects`, until their outcomes together `suffice`. Barriers change the timing of a seed,
+// so it also runs without them.
 void ExpectOfFirstSeeds(const auto& selects, const auto& suffice) {
   Outcome all;
-  for (uint64_t seed = 1; seed <= 400 && !suffice(all); ++seed)
-    if (const ClusterOptions options = ClusterOptions::Draw(seed); selects(options))
-      all.Add(SimulateCluster(seed, options));
+  for (uint64_t seed = 1; seed <= 400 && !suffice(all); ++seed) {
+    ClusterOptions options = ClusterOptions::Draw(seed);
+    if (!selects(options)) continue;
+    all.Add(SimulateCluster(seed, options));
+    if (std::exchange(options.barrier_every, {}).count() > 0) all.Add(SimulateCluster(seed, options));
+  }
   EXPECT_TRUE(suffice(all)) << all.ToString();
 }
 
