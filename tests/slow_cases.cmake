@@ -15,3 +15,7 @@ set(slow_in_fetcher
 set(slow_in_backup
   PlainAndEncrypted/DamageSearchTest.EachOfTwoHundredDamagesIsFound/*
   TransactionLedger.ADifferenceBetweenClocksIsTakenOut)
+set(slow_in_library
+  Orders/CallOrderTest.LosesNoRecord/*
+  EqualReplicasTest.AReturningReplicaRevives*
+  WithAndWithoutOwnEventLoop/MemberTest.ItCountsTheTimesWithoutAController/*)
