@@ -57,6 +57,7 @@ enum class Cause : uint8_t {
   kGroupRuns,
   kShareBacklog,
   kAclsMissing,
+  kAclsRevoked,
   kSchemaLag,
   kSchemaLevel,
   kSchemaHidden,

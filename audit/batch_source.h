@@ -28,7 +28,10 @@ class BatchStream {
   // Moves to the next batch, even if its CRC is wrong; false: the end. An error with ExitCode::kDivergence says
   // where and how the partition's bytes are damaged; any other, why they could not be read.
   virtual absl::StatusOr<bool> Next() = 0;
-  // Returns where the partition ends. No Next() may follow.
+  // Lets Next() go on with the batches that were appended since. May stop at an older end that has reached `enough`.
+  // REQUIRES: Next() has returned false.
+  virtual absl::Status Grow(Offset /*enough*/) { return absl::OkStatus(); }
+  // Returns where the partition ends. No Next() may follow without Grow.
   virtual absl::StatusOr<Offset> EndOffset() = 0;
   // Returns a time at which the result of EndOffset was known.
   virtual TimePoint end_known_at() const { return std::chrono::steady_clock::now(); }
@@ -72,7 +75,8 @@ class BatchSource {
   // Opens a partition. REQUIRES: it is one of partitions(); no other stream is open.
   virtual absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) = 0;
   virtual bool is_cluster() const { return false; }
-  virtual bool is_backup() const { return false; }  // if neither: log dirs
+  virtual std::string cluster_id() const { return ""; }  // of a cluster
+  virtual bool is_backup() const { return false; }       // if neither: log dirs
   // Returns true if somebody may be writing to it.
   virtual bool live() const = 0;
   // Returns false if none of its partitions can be read any more.

@@ -134,6 +134,7 @@ struct ShareGroupFacts {
 // ACLs as text, such as "ALLOW READ on topic orders for User:app".
 struct AclFacts {
   absl::StatusOr<std::set<std::string>> wanted, present;
+  std::set<std::string> revoked = {};  // a mirror has created them, and the copy still has them
 };
 
 // Of two findings about one subject, the later one here counts.

@@ -53,7 +53,6 @@ bool Fails(const Judgement& judgement, Promise promise) {
     case Cause::kSettingIgnored:
     case Cause::kGroupAhead:
     case Cause::kGroupRuns:
-    case Cause::kMissedTombstones:
     case Cause::kStartInDoubt: return false;
     default: return !judgement.is_optional;
   }
@@ -361,13 +360,16 @@ Judgement JudgeShareGroup(const ShareGroupFacts& group) {
 }
 
 // A source without an authorizer has none.
-bool HasNoAclsToCompare(const AclFacts& acls) { return acls.wanted.ok() && acls.wanted->empty() && acls.present.ok(); }
+bool HasNoAclsToCompare(const AclFacts& acls) {
+  return acls.wanted.ok() && acls.wanted->empty() && acls.present.ok() && acls.revoked.empty();
+}
 
 Judgement JudgeAcls(const AclFacts& acls) {
   if (!acls.wanted.ok()) return UnansweredOptional(Cause::kSourceUnknown, acls.wanted.status());
   if (!acls.present.ok()) return UnansweredOptional(Cause::kCopyUnknown, acls.present.status());
   for (const std::string& acl : *acls.wanted)
     if (!acls.present->contains(acl)) return {Cause::kAclsMissing, absl::StrCat("such as ", acl)};
+  if (!acls.revoked.empty()) return {Cause::kAclsRevoked, absl::StrCat("such as ", *acls.revoked.begin())};
   return {Cause::kAgrees};
 }
 

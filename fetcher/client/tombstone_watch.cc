@@ -107,6 +107,22 @@ bool TombstoneWatch::IsInDoubt(const TopicPartition& partition) const {
   return found != partitions_.end() && found->second.now.is_in_doubt;
 }
 
+std::vector<TopicPartition> TombstoneWatch::ListInDoubt() const {
+  std::vector<TopicPartition> in_doubt;
+  for (const auto& [partition, watched] : partitions_)
+    if (watched.now.is_in_doubt) in_doubt.push_back(partition);
+  return in_doubt;
+}
+
+asio::awaitable<void> TombstoneWatch::AwaitUpdate() {
+  const uint64_t update = updates_begun_ + 1;
+  UpdateSoon();
+  InterruptibleSleep pause(co_await asio::this_coro::executor);
+  const Clock::TimePoint deadline = SystemClock().Now() + kAwaitMarkMax;
+  while (phase_ == Phase::kRunning && updates_ended_ < update && SystemClock().Now() < deadline)
+    co_await pause.For(kLookAtMark);
+}
+
 asio::awaitable<void> TombstoneWatch::Run() {
   if (phase_ == Phase::kNew) phase_ = Phase::kRunning;
   looked_at_ = SystemClock().WallTime();
@@ -115,8 +131,10 @@ asio::awaitable<void> TombstoneWatch::Run() {
     if (!is_update_wanted_) co_await pause_.For(pause);
     if (phase_ != Phase::kRunning) break;
     is_update_wanted_ = false;
+    ++updates_begun_;
     LookAtCopies();
     const absl::Status updated = co_await Update();
+    ++updates_ended_;
     is_refused_ = !updated.ok() && !IsRetriable(updated);
     failures = updated.ok() ? 0 : failures + 1;
     pause = updated.ok() ? kUpdateMarks : std::min(kUpdateMarks, kUpdateMarksAgain * failures);
@@ -268,7 +286,9 @@ void TombstoneWatch::Warn(const TopicPartition& partition, int64_t open_producer
       "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
       "delete.retention.ms";
   std::string advice =
-      options_.may_repair ? "remove them with --repair-keys " + partition.topic : "copy the topic again";
+      options_.may_repair
+          ? "the mirror removes those that it has written; remove any others with --repair-keys " + partition.topic
+          : "copy the topic again";
   if (partitions_.at(partition).is_read) {
     absl::StrAppend(&advice, ", or accept that with --accept-keys ", partition.topic);
   } else {  // the run ends, and no mark is stored

@@ -52,6 +52,9 @@ class TombstoneWatch {
   // Removes the mark. `whole_at`: when the copy had everything, before the repair; -1: it had not.
   void OnRepaired(const TopicPartition& partition, Timestamp whole_at);
   bool IsInDoubt(const TopicPartition& partition) const;
+  std::vector<TopicPartition> ListInDoubt() const;
+  // Waits until the stored marks are read and the holes so far are judged, or that has failed; for 5 seconds at most.
+  asio::awaitable<void> AwaitUpdate();
 
   // Updates the marks every 5 seconds, and at once after a hole, until Finish or Close.
   asio::awaitable<void> Run();
@@ -93,6 +96,7 @@ class TombstoneWatch {
   std::map<TopicPartition, Watched> partitions_;
   std::map<std::string, Cleaning> topics_;
   Timestamp looked_at_;
+  uint64_t updates_begun_ = 0, updates_ended_ = 0;
   bool is_update_wanted_ = false;
   bool is_refused_ = false;  // the last update has failed, and another try will not help
   InterruptibleSleep pause_, end_pause_;

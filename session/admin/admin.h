@@ -118,6 +118,7 @@ class Admin {
   Result<std::vector<DescribeAclsResource>> DescribeAcls(AclResourceType type);
   Result<std::vector<DescribeAclsResource>> DescribeTopicAcls() { return DescribeAcls(AclResourceType::kTopic); }
   Result<std::vector<absl::Status>> CreateAcls(std::vector<AclCreation> acls);
+  asio::awaitable<absl::Status> DeleteAcls(std::vector<AclCreation> acls);  // OK also for those that are not there
 
   // --- groups (admin_groups.cc)
   bool ShowsOffsetsTopic() const { return metadata_.topics.contains("__consumer_offsets"); }

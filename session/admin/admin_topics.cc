@@ -13,6 +13,7 @@
 #include "session/admin/setting_values.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/messages/alter_partition_reassignments.h"
+#include "session/wire/messages/delete_acls.h"
 #include "session/wire/messages/delete_records.h"
 
 namespace slipstream {
@@ -292,6 +293,21 @@ Admin::Result<std::vector<absl::Status>> Admin::CreateAcls(std::vector<AclCreati
     results.resize(count, absl::UnavailableError("the CreateAcls response has no result for this ACL"));
   }
   co_return results;
+}
+
+asio::awaitable<absl::Status> Admin::DeleteAcls(std::vector<AclCreation> acls) {
+  absl::Status result;
+  for (std::vector<AclCreation>& some : DivideAmongRequests(std::move(acls))) {
+    const DeleteAclsRequest request{.filters = std::move(some)};
+    DeleteAclsResponse response;
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
+    for (const DeleteAclsFilterResult& filter : response.filter_results) {
+      result.Update(Refusal("deleting ACLs", filter.error_code, filter.error_message));
+      for (const DeletedAcl& each : filter.matching_acls)
+        result.Update(Refusal("deleting ACLs", each.result.error_code, each.result.error_message));
+    }
+  }
+  co_return result;
 }
 
 }  // namespace slipstream

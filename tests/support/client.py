@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from tests.support import api_keys
 from tests.support.exchange import errors_in, exchange, one_partition
-from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, string
+\1, request, string
 from tests.support.log_files import batches
 from tests.support.messages import Message, partitions_of
 from tests.support.record_batches import Record, record_batch, records_in
@@ -131,6 +131,13 @@ class Client:
     def commit(self, group: str, topic: str, partition: int, offset: int, metadata: str = "", retention_ms: int = -1) -> None:
         committed = one_partition(topic, partition, int64(offset) + string(metadata))
         self.call(api_keys.OFFSET_COMMIT, string(group) + int32(-1) + string("") + int64(retention_ms) + committed)
+
+    def commit_as_consumer(self, group: str, topic: str, partition: int, offset: int) -> None:
+        """Commits with a leader epoch, as consumers do and mirrors do not."""
+        committed = one_partition(topic, partition, int64(offset) + int32(0) + string(""))
+        with WireClient(self.address) as connection:
+            connection.call(request(api_keys.OFFSET_COMMIT, 6, string(group) + int32(-1) + string("") + committed))
+        assert self.group_offsets(group)[topic, partition] == offset
 
     def committed(self, group: str) -> dict[tuple[str, int], tuple[int, str]]:
         """Returns offset and metadata by topic and partition."""

@@ -270,7 +270,8 @@ void Backup::ReportTroubles() {
 std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   RestorePointTaker& restore_points = parts_->restore_points;
   const int64_t stored = parts_->uploader.restore_points_stored();
-  const int64_t passed = std::max(restore_points_before_loss_, restore_points.sealed_to_last_marks());
+  const int64_t passed = std::max(
+      {restore_points_before_loss_, restore_points.sealed_to_last_marks(), restore_points.sealed_before_recopy()});
   const RestorePointSummary* const newest =
       stored > passed ? &parts_->uploader.newest_restore_point()->summary : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {

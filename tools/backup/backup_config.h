@@ -27,7 +27,7 @@ struct BackupConfig {
   int32_t threads = kThreadsAsNeeded;  // that fetch
   bool rechecks = false;               // reads all kept objects at the start, to find changed bytes
   std::chrono::milliseconds scrub = std::chrono::days(30);  // reads each kept object once in this time; -1: never
-  bool recopies_compacted = false;                          // copies each compacted partition again once in each `keep`
+  bool recopies_compacted = true;                           // copies each compacted partition again once in each `keep`
   bool accepts_gaps = false;    // records that the source deleted first are no trouble, and fail no run
   bool is_only_writer = false;  // the user's promise, for stores that cannot refuse a second writer
 };

@@ -146,11 +146,19 @@ asio::awaitable<void> Link::FollowSource() {
 void Link::StartWithSource() {
   mirror_maker_topics_.emplace(
       tasks_, config_, target_.metadata(), [] {}, notice_);
-  const CopyLookup copies{.find = [this](const TopicPartition& name) {
-    const auto copied = partitions().find(name);
-    const bool is_copied = copied != partitions().end() && !parts_.linked.IsPromoted(copied->second->copy.target.topic);
-    return !is_copied ? nullptr : &copied->second->copy;
-  }};
+  const CopyLookup copies{.find =
+                              [this](const TopicPartition& name) {
+                                const auto copied = partitions().find(name);
+                                const bool is_copied = copied != partitions().end() &&
+                                                       !parts_.linked.IsPromoted(copied->second->copy.target.topic);
+                                return !is_copied ? nullptr : &copied->second->copy;
+                              },
+                          // A link does not store where its failback began.
+                          .failover_end =
+                              [this](const MirroredPartition& partition) {
+                                return leadership_.WasTakenOver(partition.target.topic) ? partition.copied_to
+                                                                                        : Offset();
+                              }};
   groups_.emplace(tasks_, config_, source_.metadata(), target_.metadata(), copies, *mirror_maker_topics_, notice_);
   settings_.emplace(
       tasks_, config_, source_.metadata(), target_.metadata(), parts_.linked,

@@ -16,6 +16,7 @@
 #include "tools/kraft/kraft_member.h"
 #include "tools/link/copy_leadership.h"
 #include "tools/link/link_config.h"
+#include "tools/link/promote/producer_ids.h"
 #include "tools/link/promote/promoted_watch.h"
 #include "tools/link/records/position_finder.h"
 #include "tools/link/records/source_ends.h"
@@ -90,6 +91,7 @@ class Link final : private Subscription::Events {
   const ClusterMetadata& source_metadata() const { return source_.metadata(); }  // as the source last sent it
   const DescribedSettings* FindSourceSettings(const std::string& copy) const;    // nullptr: not known
   TaskGroup& tasks() { return tasks_; }
+  UsedUpIds& used_up_ids() { return used_up_ids_; }
   SchemaCopy& schemas() { return schemas_; }
   SourceEnds& source_ends() { return ends_; }
   PositionFinder& positions() { return positions_; }
@@ -169,6 +171,7 @@ class Link final : private Subscription::Events {
   PromotedWatch promoted_watch_;
   SchemaCopy schemas_;
   AuditWatch audits_;
+  UsedUpIds used_up_ids_;  // by all cut-overs of this run
   std::optional<LossWatch> loss_;
   std::optional<MirrorMakerTopics> mirror_maker_topics_;  // this one and the next two: in Phase::kLinked
   std::optional<GroupSync> groups_;

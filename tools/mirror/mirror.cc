@@ -46,6 +46,11 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
                },
            .checkpoint_of =
                [this](const MirroredPartition& partition) { return control_.checkpoints().CheckpointNow(partition); },
+           .failover_end =
+               [this](const MirroredPartition& partition) {
+                 const MirrorCheckpoint* const checkpoint = control_.checkpoints().Find(partition);
+                 return checkpoint != nullptr && checkpoint->is_failback ? checkpoint->own_from : Offset();
+               },
            .find_skipped_topic = [this](const FetchedOffsetsOfGroup& group) { return roster_.FindSkippedTopic(group); },
            .may_be_copied_back = std::bind_front(&Mirror::MayBeCopiedBack, this)},
           mirror_maker_topics_, notice_),
@@ -55,10 +60,12 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
       schemas_(tasks_, config_, notice_),
       audit_(tasks_, config_,
-             {clusters_, partitions_, control_.pump(), control_.checkpoints(), groups_, origins_, preparer_.topics(),
-              preparer_.settings(), schemas_},
+             {clusters_, partitions_, control_.pump(), control_.checkpoints(), control_.tombstones(), groups_, origins_,
+              preparer_.topics(), preparer_.settings(), schemas_},
              notice_, std::bind_front(&Mirror::FixFindings, this)),
-      last_audit_(tasks_, config_, {clusters_.subscription(), partitions_, groups_, mirror_maker_topics_, audit_}),
+      last_audit_(
+          tasks_, config_,
+          {clusters_.subscription(), partitions_, groups_, mirror_maker_topics_, audit_, control_.tombstones()}),
       pause_(tasks_),
       end_pause_(tasks_),
       refresh_pace_(kRefreshPausePerPartition) {}
@@ -142,8 +149,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     roster_.Start();
     tasks_.Spawn(preparer_.directions().Run());
     if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());
-    if (config_.repaired_keys.size() > 0)
-      tasks_.Spawn(repair_.Run(std::bind_front(&TopicPreparer::IsDoneWith, &preparer_)));
+    tasks_.Spawn(repair_.Run(std::bind_front(&TopicPreparer::IsDoneWith, &preparer_)));
     co_await LookForEarlierRuns();
     const auto watch_from = std::chrono::steady_clock::now() + (until_caught_up ? kShortRun : std::chrono::minutes(0));
     tasks_.Spawn(

@@ -132,6 +132,7 @@ struct MirrorConfig {
   MirrorLimits limits;
 
   bool has_registries() const { return !source_registry.empty(); }
+  bool AcceptsKeys(const std::string& topic) const { return accepted_keys.Matches(topic).value_or(false); }
   bool PassesGaps(const std::string& topic) const {
     return gap_policy == MirrorGapPolicy::kContinue || with_gaps.Matches(topic).value_or(false) ||
            purged.Matches(topic).value_or(false);

@@ -3,7 +3,10 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
+#include "tools/backup/backup_config.h"
+#include "tools/verify/lag_limit.h"
 
 #include "log/base/status.h"
 #include "settings/time/point_in_time.h"
@@ -88,6 +91,23 @@ absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(OpenedBackup ba
   source->reads_records_ = reads_records;
   source->is_latest_ = at.empty();
   return source;
+}
+
+// A backup does not store its schedule, which may be cron's. So its last restore points show when the next one is due.
+absl::Status BackupSource::CheckKeepsUpWith(const std::string& cluster_id) const {
+  constexpr int kPointsOfSchedule = 4;
+  if (cluster_id != backup_.catalog.head().header.cluster_id) return absl::OkStatus();
+  std::chrono::milliseconds interval = BackupConfig().interval;
+  const auto newest = backup_.history.restore_points | std::views::reverse | std::views::take(kPointsOfSchedule);
+  for (const auto& [later, earlier] : std::views::pairwise(newest))
+    interval = std::max(interval, std::chrono::milliseconds(later.time.value - earlier.time.value));
+  if (backup_.age() <= 2 * interval + LagLimit::kStallMax) return absl::OkStatus();
+  return WithExitCode(
+      absl::FailedPreconditionError(
+          absl::StrCat("the backup lacks records of its source, and its next restore point is overdue; check that the "
+                       "backup to ",
+                       name(), " is running, or accept its age with --max-age")),
+      ExitCode::kDivergence);
 }
 
 void BackupSource::StageInOrder(const std::vector<TopicPartition>& partitions) const {

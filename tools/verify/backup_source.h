@@ -28,6 +28,9 @@ class BackupSource final : public BatchSource {
   // Returns a line with the restore point, and what it costs to compare these partitions.
   std::string DescribeCosts(const std::vector<TopicPartition>& partitions) const;
 
+  // For a backup that lacks records of this cluster. Fails if it is its own source, and a restore point is overdue.
+  absl::Status CheckKeepsUpWith(const std::string& cluster_id) const;
+
   const OpenedBackup& backup() const { return backup_; }
   const RestorePlan& plan() const { return plan_; }
   StagedRanges& staged() const { return *staged_; }  // the store, for reading one partition after the other

@@ -28,6 +28,14 @@ class ClusterSource::Stream final : public BatchStream {
     return end;
   }
 
+  absl::Status Grow(Offset enough) override {
+    next_ = from_ = std::max(from_, high_watermark_);
+    records_ = {};
+    walker_ = BatchWalker(records_);
+    SLIP_ASSIGN_OR_RETURN(high_watermark_, LaterEndOffset(std::chrono::steady_clock::now(), enough));
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<bool> Next() override {
     for (;;) {
       while (walker_.Next()) {
@@ -74,7 +82,7 @@ class ClusterSource::Stream final : public BatchStream {
 
   ClusterSource& source_;
   Offset log_start_offset_;
-  const Offset high_watermark_;
+  Offset high_watermark_;
   const TimePoint end_known_at_;
   Offset from_;
   Offset next_;         // the next offset to fetch
@@ -99,6 +107,7 @@ ClusterSource::~ClusterSource() {
 
 absl::Status ClusterSource::WaitUntilOpen() {
   SLIP_RETURN_IF_ERROR(opened_.get());
+  cluster_id_ = cluster_.metadata().cluster_id;
   for (const auto& [topic, metadata] : cluster_.metadata().topics) {
     for (const auto& [partition, leader] : metadata.partitions) partitions_.push_back({topic, partition});
   }

@@ -26,6 +26,7 @@ class ClusterSource final : public BatchSource {
   void Expect(const std::vector<TopicPartition>& partitions, bool reads_all) override;
   absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) override;
   bool is_cluster() const override { return true; }
+  std::string cluster_id() const override { return cluster_id_; }
   bool live() const override { return true; }
   bool online() const override { return cluster_.online(); }
   absl::Status StillThere(const TopicPartition& partition) override;
@@ -43,6 +44,7 @@ class ClusterSource final : public BatchSource {
   FetchedStretch fetched_;  // of the open stream; only the network thread replaces it
   std::future<absl::Status> opened_;
   std::future<void> expected_;
+  std::string cluster_id_;
   std::vector<TopicPartition> partitions_;
   std::jthread thread_;  // runs io_
 };

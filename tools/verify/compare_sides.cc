@@ -85,7 +85,11 @@ absl::Status VerifyBatches(const VerifyRequest& request, VerifyReport& report) {
   if (options.records && is_restore)
     CompareRestoredPartitions(*backups.front(), {side_b.brokers, side_b.client}, names, choice.common, report);
   for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
-  const absl::Status compared = Comparison(*a, *b, options.lag_max, report).Run(choice.common);
+  LagLimit lag(options.lag_max, /*may_wait=*/!has_backup && !options.complete, warn);
+  const absl::Status compared = Comparison(*a, *b, lag, report).Run(choice.common);
+  const bool has_own_limit = options.lag_max || options.has_age_max || !options.at.empty();
+  if (backups.size() == 1 && !has_own_limit && report.IsBehind(side_a.is_backup()))
+    are_sound.Update(backups.front()->CheckKeepsUpWith(side_a.is_backup() ? b->cluster_id() : a->cluster_id()));
   const bool batches_differ = !report.difference().ok();
   JudgeEmptiedPartitions(request, report);
   const absl::Status result = Conclude(compared, report);

@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <memory>
+#include <thread>
 
 #include "log/base/status.h"
 #include "log/record/crc32c.h"
 #include "tools/common/exit_code.h"
+#include "tools/mirror/position/lost_commits.h"
 
 namespace slipstream {
 namespace {
@@ -33,6 +35,11 @@ bool IsBelowStartOf(const BatchStream& other, const BatchStream& stream) {
 bool IsEmptyAndMissing(const BatchStream& stream, const BatchStream& other, bool other_goes_on) {
   return stream.batch().record_count() == 0 &&
          (!other_goes_on || stream.batch().base_offset() < other.batch().base_offset());
+}
+
+// Returns true if no consumer needs the batch. A cut-over adds such markers to the copy.
+bool IsAbortAtEnd(const BatchStream& stream, bool other_goes_on) {
+  return !other_goes_on && stream.batch().is_control() && !IsCommitMarker(stream.batch());
 }
 
 // Returns true if `other` lacks the batch of a backup, and compaction may have removed it there.
@@ -120,16 +127,28 @@ Comparison::Result Comparison::CountOlder(const TopicPartition& partition, Batch
 
 Comparison::Result Comparison::CompareStreams(const TopicPartition& partition, BatchStream& a, BatchStream& b,
                                               Timestamp& newest_older) {
+  CatchUpWait wait(lag_, partition);
+  const BatchStream* awaited = nullptr;  // it has grown, so the comparison ends where the other side does
+  bool has_stalled = false;
+  const auto is_skipped = [&](const BatchStream& stream, const BatchStream& other, bool other_goes_on) {
+    return IsBelowStartOf(other, stream) || IsEmptyAndMissing(stream, other, other_goes_on) ||
+           IsCompactedAway(stream, other, other_goes_on) || (lag_.waits() && IsAbortAtEnd(stream, other_goes_on));
+  };
   for (;;) {
     absl::StatusOr<bool> a_goes_on = a.Next(), b_goes_on = b.Next();
     while (a_goes_on.ok() && b_goes_on.ok()) {
-      if (*a_goes_on &&
-          (IsBelowStartOf(b, a) || IsEmptyAndMissing(a, b, *b_goes_on) || IsCompactedAway(a, b, *b_goes_on))) {
+      if (awaited != nullptr && !*(awaited == &a ? b_goes_on : a_goes_on)) return std::nullopt;
+      if (*a_goes_on && is_skipped(a, b, *b_goes_on)) {
         if (IsBelowStartOf(b, a)) newest_older = a.batch().max_timestamp();
         a_goes_on = a.Next();
-      } else if (*b_goes_on &&
-                 (IsBelowStartOf(a, b) || IsEmptyAndMissing(b, a, *a_goes_on) || IsCompactedAway(b, a, *a_goes_on))) {
+      } else if (*b_goes_on && is_skipped(b, a, *a_goes_on)) {
         b_goes_on = b.Next();
+      } else if (*a_goes_on != *b_goes_on && lag_.waits() && !has_stalled) {
+        const bool is_a = *b_goes_on;
+        absl::StatusOr<bool>& goes_on = is_a ? a_goes_on : b_goes_on;
+        awaited = is_a ? &a : &b;
+        goes_on = is_a ? AwaitNext(a, a_, b, wait) : AwaitNext(b, b_, a, wait);
+        has_stalled = goes_on.ok() && !*goes_on && (lag_.waits() || wait.has_stalled());
       } else {
         break;
       }
@@ -143,13 +162,31 @@ Comparison::Result Comparison::CompareStreams(const TopicPartition& partition, B
       return EndAtAddedMarker(partition, a, b, *b_goes_on, /*backup_is_a=*/true);
     if (!same && *b_goes_on && b.origin() == BatchStream::Origin::kAddedMarker)
       return EndAtAddedMarker(partition, b, a, *a_goes_on, /*backup_is_a=*/false);
-    if (*a_goes_on != *b_goes_on) return ExplainEnd(partition, a, b, *a_goes_on);
+    if (*a_goes_on != *b_goes_on) return ExplainEnd(partition, a, b, *a_goes_on, has_stalled);
     if (!*a_goes_on) return CompareEnds(partition, a, b);
     const RecordBatchView batch = a.batch();
     if (!a.crc_valid() || !b.crc_valid())
       return Difference{partition, batch.base_offset(), "corrupt batch", CrcVerdict(a), CrcVerdict(b)};
     if (!same) return Explain(partition, batch, b.batch());
     report_.CountBatch(partition, batch);
+  }
+}
+
+absl::StatusOr<bool> Comparison::AwaitNext(BatchStream& lagging, const BatchSource& source, const BatchStream& ahead,
+                                           CatchUpWait& wait) {
+  const Offset wanted = ahead.batch().base_offset();
+  for (;;) {
+    const bool is_live = source.live();  // before the look, since a `follow` may end right after it has caught up
+    SLIP_RETURN_IF_ERROR(lagging.Grow(ahead.batch().next_offset()));
+    SLIP_ASSIGN_OR_RETURN(const bool goes_on, lagging.Next());
+    if (goes_on) return true;
+
+    SLIP_ASSIGN_OR_RETURN(const Offset end, lagging.EndOffset());
+    const bool is_gap = ahead.start_offset() > end && lagging.start_offset() < end;
+    const bool may_come = is_live && end <= wanted && !is_gap && (&source == &a_ ? b_ : a_).live();
+    const auto pause = may_come ? wait.NextPause(end, std::chrono::steady_clock::now()) : std::nullopt;
+    if (!pause) return false;
+    std::this_thread::sleep_for(*pause);
   }
 }
 
@@ -177,7 +214,7 @@ Comparison::Result Comparison::EndAtAddedMarker(const TopicPartition& partition,
   const absl::StatusOr<Offset> other_end = other.EndOffset();
   if (!other_end.ok()) return ExplainError(partition, other_end.status(), backup_is_a ? b_ : a_);
   const int64_t lag = *other_end - end;
-  if (!(backup_is_a ? b_ : a_).live() || lag > lag_max_.value_or(lag))
+  if (!(backup_is_a ? b_ : a_).live() || !lag_.Allows(lag))
     return Difference{partition, end, "end", backup_is_a ? "ends" : "goes on", backup_is_a ? "goes on" : "ends"};
   report_.AddBehind(partition, backup_is_a, end, lag);
   return std::nullopt;
@@ -191,7 +228,8 @@ Comparison::Result Comparison::ExplainError(const TopicPartition& partition, con
   return difference;
 }
 
-Comparison::Result Comparison::CompareEnds(const TopicPartition& partition, BatchStream& a, BatchStream& b) {
+Comparison::Result Comparison::CompareEnds(const TopicPartition& partition, BatchStream& a, BatchStream& b,
+                                           bool has_stalled) {
   absl::StatusOr<Offset> a_end = a.EndOffset();
   if (!a_end.ok()) return ExplainError(partition, a_end.status(), a_);
   absl::StatusOr<Offset> b_end = b.EndOffset();
@@ -219,7 +257,7 @@ Comparison::Result Comparison::CompareEnds(const TopicPartition& partition, Batc
                       begins_at = absl::StrCat("begins at ", begins.value);
     return Difference{partition, end, "end", a_is_behind ? ends_at : begins_at, a_is_behind ? begins_at : ends_at};
   }
-  if ((a_is_behind ? b_ : a_).live() && lag <= lag_max_.value_or(lag)) {
+  if ((a_is_behind ? b_ : a_).live() && lag_.Allows(lag) && !has_stalled) {
     report_.AddBehind(partition, a_is_behind, end, lag);
     return std::nullopt;
   }
@@ -230,11 +268,11 @@ Comparison::Result Comparison::CompareEnds(const TopicPartition& partition, Batc
 // Explains why one side has another batch and the other has none. Their ends may still be equal: an empty last segment
 // shows where a log continues, even if the batches before it are gone.
 Comparison::Result Comparison::ExplainEnd(const TopicPartition& partition, BatchStream& a, BatchStream& b,
-                                          bool a_goes_on) {
+                                          bool a_goes_on, bool has_stalled) {
   const Offset offset = (a_goes_on ? a : b).batch().base_offset();
   const absl::StatusOr<Offset> end = (a_goes_on ? b : a).EndOffset();
   if (!end.ok()) return ExplainError(partition, end.status(), a_goes_on ? b_ : a_);
-  if (*end <= offset) return CompareEnds(partition, a, b);
+  if (*end <= offset) return CompareEnds(partition, a, b, has_stalled);
   return Difference{partition, offset, "batch", a_goes_on ? "has it" : "lacks it", a_goes_on ? "lacks it" : "has it"};
 }
 

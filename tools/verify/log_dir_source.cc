@@ -80,6 +80,7 @@ class LogDirStream final : public BatchStream {
       const RecordBatchView batch = scan_->batch();
       if (batch.last_offset() < from_) {
         end_ = batch.next_offset();
+        read_to_ = {bases_[segment_], scan_->next_position()};
         continue;
       }
       SetBatch(batch);
@@ -90,10 +91,25 @@ class LogDirStream final : public BatchStream {
       if (!crc_valid() && (IsUnsound(batch.base_offset()) || (InLastSegment() && !MoreFollow()))) break;
       rereads_ = 0;
       end_ = batch.next_offset();
+      read_to_ = {bases_[segment_], scan_->next_position()};
       return true;
     }
     segment_ = bases_.size();
     return false;
+  }
+
+  absl::Status Grow(Offset /*enough*/) override {
+    SLIP_ASSIGN_OR_RETURN(bases_, FindSegments(io_, directory_));
+    scan_.reset();
+    segment_ = 0;
+    if (bases_.empty()) return absl::OkStatus();
+    log_start_offset_ = std::max(log_start_offset_, bases_.front());
+    SkipTo(std::max(from_, end_));
+    SLIP_RETURN_IF_ERROR(OpenSegment());
+    // The cleaner may have replaced a segment that is no longer the last one.
+    const auto [base, position] = read_to_;
+    const bool is_same_file = scan_ && InLastSegment() && bases_[segment_] == base && position.value <= file_bytes_;
+    return is_same_file ? scan_->SkipTo(position) : absl::OkStatus();
   }
 
   absl::StatusOr<Offset> EndOffset() override {
@@ -191,8 +207,9 @@ class LogDirStream final : public BatchStream {
   const LogCondition condition_;
   int rereads_ = 0;  // of the present batch
   Offset from_;
-  size_t segment_ = 0;  // bases_.size(): at the end
-  Offset end_;          // after the last batch read, at least the segment's base
+  size_t segment_ = 0;                       // bases_.size(): at the end
+  Offset end_;                               // after the last batch read, at least the segment's base
+  std::pair<Offset, FilePosition> read_to_;  // the base of that batch's segment, and the batch's end in the file
   std::vector<std::byte>& buffer_;
   std::unique_ptr<File> file_;  // of segment_ while scan_ is set
   uint64_t file_bytes_ = 0;

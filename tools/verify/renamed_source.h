@@ -39,6 +39,7 @@ class RenamedSource final : public BatchSource {
     return source_->Open(names_.Of(partition));
   }
   bool is_cluster() const override { return source_->is_cluster(); }
+  std::string cluster_id() const override { return source_->cluster_id(); }
   bool is_backup() const override { return source_->is_backup(); }
   bool live() const override { return source_->live(); }
   bool online() const override { return source_->online(); }

@@ -116,6 +116,11 @@ absl::string_view VerifyReport::GoodOutcome() const {
   return totals_.records + totals_.offsets == 0 && !totals_.older.empty() ? "disjoint" : "identical";
 }
 
+bool VerifyReport::IsBehind(bool in_a) const {
+  const std::lock_guard guard(mutex_);
+  return (in_a ? totals_.behind_in_a : totals_.behind_in_b).partitions > 0;
+}
+
 std::vector<OlderRecords> VerifyReport::FindEmptiedInB() const {
   const std::lock_guard guard(mutex_);
   std::vector<OlderRecords> emptied;

@@ -89,6 +89,7 @@ class VerifyReport {
 
   // Returns the outcome of a comparison without a difference or a failure.
   absl::string_view GoodOutcome() const;
+  bool IsBehind(bool in_a) const;                    // this side lacks the newest offsets of a partition
   std::vector<OlderRecords> FindEmptiedInB() const;  // partitions of which B has none of A's records
   // Returns true if the partition was compared without a finding, and A has no record that was left out.
   bool IsWhole(const TopicPartition& partition) const;

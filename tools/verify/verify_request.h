@@ -37,6 +37,7 @@ struct VerifyOptions {
   std::optional<int32_t> threads;  // copy.threads; it wins over the sides
   bool records = false;            // compare records, not batches; of a backup: read them
   bool complete = false;           // prove that applications can move to B
+  bool has_age_max = false;        // --max-age says how old a backup may be
   bool acls = false;               // the proof includes them
   std::vector<std::string> groups, excused, exclude;
   std::string source_registry, target_registry;  // URLs: both or none; they win over those of `flow`

@@ -63,7 +63,7 @@ mirror:
   # slipstream: copy what `slipstream mirror --topic ... --group ...` would. Topics keep their names, and aliases have no effect.
   #   It takes only the `settings` that have a flag. Those of a connection belong into source.settings and target.settings.
   # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out
-  #   the topics mm2.*\.internal, .*\.replica, __.* and the groups console-consumer-.*, connect-.*, __.*
+  #   the topics mm2.*\.internal, .*\.replica, __.* and the groups console-consumer-.*, __.*
   #   unless excludeTopics, or groups.exclude in `settings`, replaces that list.
   #   Topics that start with __ or a dot, and MirrorMaker's own, are left out in any case.
   defaults: mirrormaker

@@ -124,7 +124,7 @@ class Case:
         name = f"{' '.join(('promote', *flags))} with {role} {self._absent} killed"
         print(f"\n{name}: clients write after {seconds:.1f} s", file=sys.stderr, flush=True)
         with test.subTest(name):
-            test.assertIn(f"broker {self._absent} of the target is absent: restart it before it serves producers", promote.output)
+            test.assertIn(f"broker {self._absent} of the target is absent: it gets its replicas back", promote.output)
         self.judge_promoted()
 
     def judge_promoted(self) -> None:

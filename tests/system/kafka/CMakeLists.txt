@@ -134,6 +134,7 @@ slipstream_kafka_test(link_topics long 4.4.0 190
   test_link_departure.DepartureTest
   test_link_topics.PromoteByTopicTest.test_promote_refuses_what_the_audit_does_not_prove)
 slipstream_kafka_test(link_departure long 4.4.0 450)
+slipstream_kafka_test(link_producers all 4.4.0 70)
 slipstream_kafka_test(link_far long 4.1.0 60)
 slipstream_kafka_test(link_first_mistakes long 4.1.0 60)
 slipstream_kafka_test(controller_model long 4.1.0 30)

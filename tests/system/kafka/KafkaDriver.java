@@ -118,6 +118,9 @@ public class KafkaDriver {
           new ResourcePattern(ResourceType.valueOf(c.path("kind").asText("TOPIC")), topic, PatternType.valueOf(c.path("pattern").asText("LITERAL"))),
           new AccessControlEntry(c.get("principal").asText(), "*", AclOperation.valueOf(c.get("operation").asText()),
               AclPermissionType.ALLOW)))).all().get();
+      case "delete_acls" -> admin.deleteAcls(List.of(new AclBindingFilter(
+          new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL).toFilter(),
+          new AccessControlEntry(c.get("principal").asText(), "*", AclOperation.READ, AclPermissionType.ALLOW).toFilter()))).all().get().size();
       case "acls" -> admin.describeAcls(AclBindingFilter.ANY).values().get().stream()
           .map(acl -> List.of(acl.pattern().name(), acl.entry().principal(), acl.entry().operation().name())).toList();
       case "delete_records" -> admin.deleteRecords(Map.of(

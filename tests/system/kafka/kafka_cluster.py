@@ -162,6 +162,10 @@ class Driver:
     def allow(self, topic, principal, operation, pattern="LITERAL", kind="TOPIC"):
         self.call("create_acl", topic=topic, principal=principal, operation=operation, pattern=pattern, kind=kind)
 
+    def revoke_read(self, topic, principal):
+        self.call("delete_acls", topic=topic, principal=principal)
+        wait_until(lambda: (topic, principal, "READ") not in self.acls(), "the broker has dropped the ACL")
+
     def acls(self):
         """(topic, principal, operation) of each."""
         return sorted(tuple(acl) for acl in self.call("acls"))

@@ -4,7 +4,9 @@ import json
 import subprocess
 import urllib.request
 
+from tests.support.api_keys import INIT_PRODUCER_ID
 from tests.support.client import Client
+from tests.support.kafka_wire import WireClient, int16, int32, request
 from tests.support.log_files import read_log
 from tests.support.program_runs import EXIT_DONE, program, wait_until
 from tests.support.record_batches import encode_batch
@@ -65,6 +67,18 @@ class LinkTestCase(MirrorTestCase):
     def write_as(self, address, topic, producer_id):
         """Writes the first record of a producer: a client cannot choose its id."""
         Client(address).put_batch(topic, 0, encode_batch([(None, b"x")], 0, producer=(producer_id, 0, 0), is_transactional=False))
+
+    def new_producer_id(self, address):
+        """A broker refuses while it waits for its next block of ids."""
+        def ask():
+            with WireClient(address) as broker:
+                response = broker.call(request(INIT_PRODUCER_ID, 0, int16(-1) + int32(60_000)))
+            found.append(int.from_bytes(response[-10:-2], "big", signed=True))
+            return found[-1] >= 0
+
+        found = []
+        wait_until(ask, "a producer id")
+        return found[-1]
 
     def assert_copied(self, topic, copy=None):
         """Every replica at the target has the source's bytes."""

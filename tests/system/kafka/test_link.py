@@ -310,27 +310,25 @@ class PromoteTest(LinkTestCase):
         self.assertEqual(self.target.driver.consume("decided", isolation="read_committed")[0]["records"], 10)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
 
-    def test_refuses_while_a_broker_is_cut_off(self):
-        """It would come back with old producer ids: the first records of new producers that get them are lost."""
+    def test_ends_while_a_broker_is_cut_off(self):
+        """It comes back with old producer ids, which the source's producers have too."""
         self.driver.create_topic("ids", [[1]])
         self.driver.produce("ids", 100)
         config = self.config("careful")
         link = self.link(config, "ids")
         self.assert_copied("ids")
+        held = self.new_producer_id(self.target.address(2))
+        self.write_as(self.cluster.bootstrap, "ids", held + 1)
+        self.assert_copied("ids")
         self.addCleanup(self.target.start_broker, 2)
         self.addCleanup(self.target.kill, 2)
         os.kill(self.target.pid(2), signal.SIGSTOP)
-        dry_run = ("mirror", "promote", "--target-config", config, "--dry-run")
-        wait_until(lambda: self.start(*dry_run).wait() == EXIT_RUNTIME, "the target has noticed it", step=0.5)
-        refused = self.check(EXIT_RUNTIME, "mirror", "promote", "--target-config", config)
-        self.assertIn("broker 2 of the target is down or unreachable", refused.stderr)
-        removed = kafka_script("run", "org.apache.kafka.tools.ClusterTool", "unregister", "--bootstrap-server", self.target.address(1), "--id", 2)
-        self.assertIn("no longer registered", removed)  # the tool may have asked ours
-        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
+        self.assertIn("broker 2 of the target is absent", self.check(EXIT_DONE, "mirror", "promote", "--target-config", config).stdout)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
         os.kill(self.target.pid(2), signal.SIGCONT)
-        self.target.driver.produce("ids", 100)
-        self.assertEqual(self.target.driver.end_offsets("ids"), [200])
+        self.assertEqual(self.new_producer_id(self.target.address(2)), held + 1)
+        self.write_as(self.target.address(1), "ids", held + 1)
+        self.assertEqual(self.target.driver.consume("ids")[0]["records"], 102)
 
     def test_ends_whatever_producer_ids_the_source_has(self):
         """`lead` gives out ids up to 2^62, and an old cluster has had millions of producers. Promote must end in time with both."""

@@ -82,7 +82,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertEqual(set(self.target.driver.committed_offsets(NOTES)), {"billing-0", "billing-1", "stock-0"})
         written = self.driver.stop_load("shop")
         self.write_as(self.cluster.bootstrap, "shop", 10_500_000)
-        self.assertIn("the source's producer ids have reached the target's", self.promote(config, "shop").stdout)
+        self.assertIn("get ids above 10500000", self.promote(config, "shop").stdout)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
         self.assertEqual(self.target.driver.consume("shop"), self.driver.consume("shop"))
         self.assertEqual(self.target.driver.consume("shop")[0]["records"], written + 1)
@@ -265,7 +265,7 @@ class PromoteStepsTest(TopicsTestCase):
             if topic == "down-lost":
                 self.assertEqual(link.terminate(), EXIT_DONE, str(link))
                 shutil.rmtree(self.work / topic)
-            self.assertIn("broker 5 of the target is absent: restart it before it serves producers", self.promote(config, extra=flags).stdout)
+            self.assertIn("broker 5 of the target is absent: it gets its replicas back", self.promote(config, extra=flags).stdout)
             wait_until(lambda: self.target.driver.topic_settings(topic).get("min.insync.replicas") == "2", "the source's settings")
             self.target.driver.produce(topic, 30, properties={"enable.idempotence": "true"})
             if link.running:

@@ -188,3 +188,44 @@ class ClosedTargetTest(MirrorTestCase):
         self.driver.allow("closed", "User:owner", "ALL")
         self.assertIn("these are the first ACLs of a topic", self.mirror("closed", extra=("--acls",)).stderr)
         self.assertEqual(self.target.driver.acls(), [("closed", "User:owner", "READ")])
+
+
+class RevokedAclsTest(MirrorTestCase):
+    """The mirror is a super user, and cannot see whether a topic without ACLs is open to everybody."""
+
+    properties = AUTHORIZER
+    target_properties = (*AUTHORIZER, "allow.everyone.if.no.acl.found=false")
+
+    def readers(self, topic):
+        return [principal.removeprefix("User:") for name, principal, _ in self.target.driver.acls() if name == topic]
+
+    def copy(self, topic, *readers):
+        self.driver.create_topic(topic, [[1]])
+        self.driver.produce(topic, 10)
+        for reader in readers:
+            self.driver.allow(topic, f"User:{reader}", "READ")
+        wait_until(lambda: sum(name == topic for name, _, _ in self.driver.acls()) == len(readers), "the ACLs at the broker")
+        self.mirror(topic, extra=("--acls",))
+
+    def test_a_later_run_removes_only_what_a_mirror_has_created(self):
+        self.target.driver.allow("cards", "User:granted-here", "READ")
+        wait_until(lambda: self.readers("cards"), "the ACL at the broker")
+        self.copy("cards", "granted-here", "leaves", "stays")
+        for reader in "granted-here", "leaves":
+            self.driver.revoke_read("cards", f"User:{reader}")
+        self.assertIn("removed ACLs that the source has revoked: ALLOW READ on topic cards for User:leaves", self.mirror("cards", extra=("--acls",)).output)
+        self.assertEqual(self.readers("cards"), ["granted-here", "stays"])
+
+    def test_the_last_acl_stays_and_fails_the_audit(self):
+        self.copy("last", "first", "second")
+        for reader in "first", "second":
+            self.driver.revoke_read("last", f"User:{reader}")
+        self.assertIn("allows what the source has revoked", self.mirror("last", extra=("--acls",), expected=EXIT_DIVERGENCE).stderr)
+        self.assertEqual(self.readers("last"), ["second"])
+
+    def test_the_acls_of_a_topic_that_is_read_at_the_target_stay(self):
+        self.copy("moved", "billing", "other")
+        self.target.driver.read_in_group("moved", "billing", 5)
+        self.driver.revoke_read("moved", "User:billing")
+        self.mirror("moved", extra=("--acls",))
+        self.assertEqual(self.readers("moved"), ["billing", "other"])

@@ -160,7 +160,7 @@ class ScrubTest(RestoreTestCase):
         log = source.read_bytes()
         source.write_bytes(log[12 + int.from_bytes(log[8:12], "big"):])  # as compaction does: the log still starts at 0
         self.use_leader("source")
-        for flags, stays in (((), True), (("--recopy-compacted",), False)):
+        for flags, stays in ((("--property", "recopy.compacted=false"), True), ((), False)):
             time.sleep(1)
             self.back_up("--keep", "1s", *flags)
             time.sleep(1)
@@ -168,6 +168,18 @@ class ScrubTest(RestoreTestCase):
             self.assertEqual(self.stores(b"secret"), stays)
         self.assertEqual(self.in_backup().stdout.splitlines(), ["public"])
         self.assert_one_line(EXIT_USAGE, ["needs --keep"], *self.backup_args("--recopy-compacted"))
+
+    def test_old_compacted_copies_take_turns_between_whole_restore_points(self):
+        cluster = self.leader.client
+        cluster.create("users", 3)
+        cluster.set("users", "cleanup.policy", "compact")
+        for partition in range(3):
+            cluster.put("users", partition, [("key", "value")])
+        self.back_up()
+        time.sleep(1)
+        self.back_up("--keep", "1s")
+        listed = self.lines(self.check(EXIT_DONE, "backup", "list", self.location, "--format", "json"), "moment")
+        self.assertEqual(len(listed), 4)
 
     def test_decreasing_leader_epochs_do_not_restart_the_copy(self):
         source = self.home / "source" / "orders-0" / f"{0:020}.log"

@@ -8,11 +8,11 @@
 namespace slipstream {
 namespace {
 
-constexpr int kCutOverFactBits = 7;
+constexpr int kCutOverFactBits = 8;
 
 CutOverFacts CutOverFactsOf(int bits) {
   const auto bit = [bits](int number) { return (bits >> number & 1) != 0; };
-  return {bit(0), bit(1), bit(2), bit(3), bit(4), bit(5), bit(6)};
+  return {bit(0), bit(1), bit(2), bit(3), bit(4), bit(5), bit(6), bit(7)};
 }
 
 // One call of promote in a world where each step reaches its goal.
@@ -32,6 +32,7 @@ struct ModelOfCutOver {
     facts.followers_have_all |= step == kAwaitFollowers;
     facts.has_left |= step == kAwaitReplicas;
     if (step == kAbortTransactions) facts.has_open_transactions = facts.followers_have_all = false;
+    if (step == kResetSharedIds) facts.has_shared_ids = facts.followers_have_all = false;
     if (step == kBegin) state = CutOverState::kBegun;
     if (step == kEnd) state = CutOverState::kComplete;
     taken.Add(step);
@@ -53,7 +54,7 @@ void ForEachCutOverStep(const std::function<void(const ModelOfCutOver&, CutOverS
   };
   for (const CutOverKind kind : {CutOverKind::kAll, CutOverKind::kByTopic, CutOverKind::kWithoutSource})
     for (const CutOverState state : {CutOverState::kLinked, CutOverState::kBegun, CutOverState::kComplete})
-      for (const int bits : {0b0010000, 0b1001111}) run({kind, state, CutOverFactsOf(bits)}, true);
+      for (const int bits : {0b10010000, 0b1001111}) run({kind, state, CutOverFactsOf(bits)}, true);
 }
 
 TEST(CutOverSteps, AllIsCheckedBeforeTheStepThatCannotBeUndone) {
@@ -90,7 +91,7 @@ TEST(CutOverSteps, FollowersGetTheLeadOnlyWithAllRecordsAndMarkers) {
   ForEachCutOverStep([](const ModelOfCutOver& model, CutOverStep step) {
     if (step != CutOverStep::kGiveAway) return;
     ASSERT_TRUE(model.facts.followers_have_all && !model.facts.has_open_transactions);
-    ASSERT_TRUE(model.facts.leads_all || model.facts.is_giving_away);
+    ASSERT_TRUE((model.facts.leads_all && !model.facts.has_shared_ids) || model.facts.is_giving_away);
     ASSERT_TRUE(model.kind != CutOverKind::kByTopic || model.taken.Has(CutOverStep::kStoreNotes));
   });
 }

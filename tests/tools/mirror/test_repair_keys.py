@@ -1,11 +1,11 @@
-"""--repair-keys, after the source's cleaner has removed tombstones that the mirror never saw."""
+"""Repairs of keys, after the source's cleaner has removed tombstones that the mirror never saw."""
 
 from tests.support.api_keys import PRODUCE
 from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
 from tests.support.two_leaders import TwoLeadersTestCase
 
 KEPT, DELETED = [f"kept {number}" for number in range(5)], [f"deleted {number:02}" for number in range(30)]
-REPAIR = ("--repair-keys", "orders")
+REPAIR, ACCEPT = ("--repair-keys", "orders"), ("--accept-keys", "orders")
 
 
 class RepairKeysTest(TwoLeadersTestCase):
@@ -32,11 +32,14 @@ class RepairKeysTest(TwoLeadersTestCase):
         for key in KEPT + DELETED:
             self.source.put("orders", 0, [(key, "old")])
         self.mirror(*self.flags)
-        self.source.put("orders", 0, [(key, None) for key in DELETED] + [(KEPT[0], "new")])
+        self.delete_unseen(DELETED)
+
+    def delete_unseen(self, keys):
+        self.source.put("orders", 0, [(key, None) for key in keys] + [(KEPT[0], "new")])
 
         def is_cleaned():
             self.source.put("orders", 0, [("filler", "")])
-            return not any(key in DELETED for key, _ in self.records(self.source))
+            return not any(key in keys for key, _ in self.records(self.source))
 
         wait_until(is_cleaned, "the cleaner")
 
@@ -52,9 +55,38 @@ class RepairKeysTest(TwoLeadersTestCase):
         self.assertEqual(self.records(self.target), before + more)
         self.assertEqual(self.target.committed("app")["orders", 0][0], len(before) + 1)
 
+    def test_the_mirror_removes_its_own_keys_unasked_each_time(self):
+        self.miss_tombstones()
+        self.assertIn("removed 30 keys", self.mirror(*self.flags).output)
+        self.assert_copying_resumes_exactly()
+        self.delete_unseen(KEPT[1:3])
+        self.assertIn("removed 2 keys", self.mirror(*self.flags).output)
+        self.assertEqual(self.live(self.target), self.live(self.source))
+
+    def test_keys_from_before_start_at_stay_until_the_user_asks(self):
+        self.miss_tombstones()
+        self.target.put("orders", 0, [("of the target", "value")])
+        self.flags += ("--start-at", "orders=common-end")
+        self.source.put("orders", 0, [("own", "value")])
+        self.mirror(*self.flags, expected=EXIT_DIVERGENCE)
+        self.delete_unseen(["own"])
+        self.assertIn("31 keys that the source lacks", self.mirror(*self.flags, expected=EXIT_DIVERGENCE).stderr)
+        self.assertEqual(self.live(self.target).keys() - self.live(self.source).keys(), {"of the target", *DELETED})
+        self.assertIn("removed 31 keys", self.mirror(*self.flags, *REPAIR).output)
+
+    def test_follow_fails_until_its_keys_are_accepted(self):
+        self.miss_tombstones()
+        follow = "follow", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--log-dir", self.work / "keys", "--until", "caught-up"
+        self.check(EXIT_DONE, *follow)
+        self.delete_unseen(KEPT[1:3])
+        for _ in range(2):
+            self.assertIn("missed tombstones", self.check(EXIT_DIVERGENCE, *follow).stderr)
+        self.check(EXIT_DONE, *follow, "--accept-keys", "orders")
+        self.check(EXIT_DONE, *follow)
+
     def test_deleted_keys_are_listed_and_removed(self):
         self.miss_tombstones()
-        self.assertIn("--repair-keys orders", self.mirror(*self.flags).stderr)
+        self.assertIn("--repair-keys orders", self.mirror(*self.flags, *ACCEPT).stderr)
         gate = "verify", "--complete", "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", "orders"
         self.assertIn("may have missed tombstones", self.check(EXIT_DIVERGENCE, *gate).stdout)
         end = self.target.offset("orders", 0)
@@ -70,7 +102,7 @@ class RepairKeysTest(TwoLeadersTestCase):
 
     def test_a_killed_repair_goes_on_even_without_its_position(self):
         self.miss_tombstones("--topic-config", "max.message.bytes=1000")
-        self.mirror(*self.flags)
+        self.mirror(*self.flags, *ACCEPT)
         end, runs = self.target.offset("orders", 0), []
 
         def kill_after_a_batch(call):

@@ -26,7 +26,7 @@ class UncomparedRecordsTest(GateTestCase):
         self.source.produce("orders", 0, range(10, 12))
         for cluster in self.source, self.target:
             cluster.delete_records("orders", 0, 10)
-        self.assertIn(": behind", self.verify(EXIT_DONE).stdout)
+        self.assertIn(": behind", self.verify(EXIT_DONE, "--max-lag", 2).stdout)
 
     def test_groups_are_named_but_a_lag_fails_only_with_a_limit(self):
         self.mirror("--group", ".*")

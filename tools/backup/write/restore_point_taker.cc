@@ -131,7 +131,7 @@ void RestorePointTaker::SealComplete(int64_t stored) {
   // A new leader may have less than a restore point waits for. The next restore point shows that.
   const bool has_new_leader = std::exchange(elections_, source_.elections()) != source_.elections();
   if (was_waiting && (has_new_leader || has_dropped_all)) TakeSoon();
-  if (has_sealed && !is_busy()) CopyCompactedAgain(/*is_start=*/false);
+  if (has_sealed && whole_.contains(sealed_) && !is_busy()) CopyCompactedAgain(/*is_start=*/false);
 }
 
 std::optional<Timestamp> RestorePointTaker::CompleteUntil(int64_t stored) const {
@@ -228,17 +228,30 @@ void RestorePointTaker::NoteSuddenLosses(const RestorePoint& next) {
 
 // At the start no partition is fetched yet. A run with --until would otherwise end before the new copy.
 void RestorePointTaker::CopyCompactedAgain(bool is_start) {
-  const Timestamp now = TimeOf(store_);
-  for (const auto& [name, partition] : source_.partitions()) {
-    if (!partition->is_compacted || (!is_start && !partition->cursor.is_fetched())) continue;
-    if (config_.recopies_compacted && IsCopyOlderThan(partition->tail, config_.keep, now))
-      copier_.CopyAgain(*partition, NoticeSeverity::kInfo, "the copy of a compacted partition is older than --keep");
-    else if (!is_start && HasOutgrownFirstCopy(partition->tail))
-      copier_.CopyAgain(*partition, NoticeSeverity::kInfo, "the backup of a compacted partition has grown fourfold");
-    else
-      continue;
-    if (partition->cursor.is_fetched()) RecordIntake::Seek(*partition);
+  const auto may_begin = [is_start](const SourcePartition& each) {
+    return each.is_compacted && (is_start || each.cursor.is_fetched());
+  };
+  const auto& partitions = source_.partitions();
+  if (config_.recopies_compacted && config_.keep.count() >= 0) {
+    const Timestamp now = TimeOf(store_);
+    for (auto each = recopied_ ? partitions.upper_bound(*recopied_) : partitions.begin(); each != partitions.end();
+         ++each) {
+      if (!may_begin(*each->second) || !IsCopyOlderThan(each->second->tail, config_.keep, now)) continue;
+      recopied_ = each->first;
+      sealed_before_recopy_ = sealed_;
+      CopyAgain(*each->second, "the copy of a compacted partition is older than --keep");
+      return TakeSoon();
+    }
+    recopied_.reset();
   }
+  for (const auto& [name, partition] : partitions)
+    if (!is_start && may_begin(*partition) && HasOutgrownFirstCopy(partition->tail))
+      return CopyAgain(*partition, "the backup of a compacted partition has grown fourfold");
+}
+
+void RestorePointTaker::CopyAgain(SourcePartition& partition, const char* why) {
+  copier_.CopyAgain(partition, NoticeSeverity::kInfo, why);
+  if (partition.cursor.is_fetched()) RecordIntake::Seek(partition);
 }
 
 }  // namespace slipstream

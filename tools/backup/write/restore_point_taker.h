@@ -49,6 +49,8 @@ class RestorePointTaker {
   // Returns sealed() as it was after the last restore point that only keeps deleted records,
   // and does not show the source.
   int64_t sealed_to_last_marks() const { return sealed_to_last_marks_; }
+  // Returns sealed() as it was when the last copy that was older than --keep began again.
+  int64_t sealed_before_recopy() const { return sealed_before_recopy_; }
   bool has_nothing() const { return has_nothing_; }  // the last restore point had no topics, so it was not sealed
   // For how long the source has not described a whole restore point, and why it did not the last time.
   std::chrono::steady_clock::duration failing_for() const;
@@ -64,7 +66,9 @@ class RestorePointTaker {
   // Reports the topics that have shrunk since the last restore point,
   // and seals a restore point that keeps their last records.
   void NoteSuddenLosses(const RestorePoint& next);
+  // Begins the new copy of one partition at most, since no restore point is complete until it has ended.
   void CopyCompactedAgain(bool is_start);
+  void CopyAgain(SourcePartition& partition, const char* why);
 
   const TaskGroup& owner_;
   const BackupConfig& config_;
@@ -75,8 +79,9 @@ class RestorePointTaker {
   const ObjectStore& store_;
   RestorePointAsker asker_;
   PendingRestorePoints pending_;
-  std::optional<RestorePoint> last_;  // the newest that is sealed or stored
-  std::set<std::string> ended_;       // topics that were deleted since the source was asked for it
+  std::optional<RestorePoint> last_;        // the newest that is sealed or stored
+  std::set<std::string> ended_;             // topics that were deleted since the source was asked for it
+  std::optional<TopicPartition> recopied_;  // the last one, while the copies that are older than --keep take turns
   SuddenLosses losses_;
   CopyLoss deletion_losses_;
   InterruptibleSleep sleep_;
@@ -84,7 +89,7 @@ class RestorePointTaker {
   uint64_t forks_ = 0, elections_ = 0;  // as far as pending_ knows
   uint64_t deletions_ = 0;              // as far as the sealed restore points know
   std::map<int64_t, Timestamp> whole_;  // when the last whole ones were asked for, by sealed() after each
-  int64_t sealed_ = 0, sealed_to_last_marks_ = 0;
+  int64_t sealed_ = 0, sealed_to_last_marks_ = 0, sealed_before_recopy_ = 0;
   int64_t stored_ = 0;  // at the last SealComplete
   std::optional<std::chrono::steady_clock::time_point> failing_since_;
   absl::Status last_failure_;

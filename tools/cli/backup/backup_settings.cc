@@ -81,8 +81,8 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
   AddKeepProperty(table, backup.keep);
   table
       .AddBool("recopy.compacted",
-               "back up compacted partitions in full once per --keep period, so that keys deleted in the source "
-               "eventually disappear from the backup too",
+               "with --keep, back up each compacted partition in full once in that period, so that values which "
+               "compaction has erased leave the backup too",
                backup.recopies_compacted)
       .Flag("--recopy-compacted");
   table
@@ -260,7 +260,8 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   if (table.PlaceOf("spool.bytes").empty()) settings.backup.spool_bytes = FitToMemory(settings.backup.spool_bytes);
   settings.has_keep = !table.PlaceOf("keep.ms").empty();
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));
-  if (flags.use == BackupUse::kWrite && settings.backup.recopies_compacted && settings.backup.keep.count() < 0)
+  const bool asks_for_recopies = settings.backup.recopies_compacted && !table.PlaceOf("recopy.compacted").empty();
+  if (flags.use == BackupUse::kWrite && asks_for_recopies && settings.backup.keep.count() < 0)
     return table.Blame(
         "recopy.compacted",
         absl::InvalidArgumentError(

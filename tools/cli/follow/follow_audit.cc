@@ -124,6 +124,8 @@ ExpectedCopy FollowAudit::ExpectedCopyFor(const TopicPartition& partition, const
   // Only this process can write to the log dir, so all records there are its own.
   ExpectedCopy note = ExpectedCopy::SameOffsets(begin, confirmed, std::max(confirmed, on_disk.end));
   note.start_excuse = std::move(excuse);
+  note.has_keys_in_doubt =
+      snapshot != nullptr && snapshot->keys_in_doubt && !accepted_keys_.Matches(partition.topic).value_or(false);
   if (config_.fetcher.gap_policy != GapPolicy::kStop) note.gap_excuse = "--on-gap continue";
   return note;
 }

@@ -57,6 +57,7 @@ class FollowAudit {
   TopicFollower& follower_;
   InterruptibleSleep pause_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  const TopicPatterns accepted_keys_ = *TopicPatterns::Parse(config_.accept_keys);
   CopyExcuses excuses_;
   bool are_excuses_stored_ = false;
   std::map<TopicPartition, Offset> compacted_to_;   // by earlier runs

@@ -190,7 +190,7 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
   command
       .add_option("--max-lag", flags.options.lag_max,
                   "exit with code 4 if, in any partition, one side is more than this many offsets behind the other "
-                  "(default: no limit)")
+                  "(default: wait until it has caught up, and exit with code 4 after 30 s without progress)")
       ->check(NotNegative());
   command.add_flag("--records", flags.options.records,
                    "compare records instead of batches, ignoring offsets; needed for topics copied by `mirror` "
@@ -228,6 +228,7 @@ void AddVerifyFlags(CLI::App& command, VerifyFlags& flags) {
   AddPathFlag(command, "THIRD", flags.third, "")->group("");
   command.parse_complete_callback([&command, config, &flags] {
     TakeSecondConfig(command, *config, flags);
+    flags.options.has_age_max = !flags.age_max.empty();
     if (!flags.options.source_registry.empty()) flags.options.exclude.emplace_back(kSchemasTopic);
   });
   AddTextFlag(command, "--source-config", flags.source_config, "client properties file for the original cluster (A)");

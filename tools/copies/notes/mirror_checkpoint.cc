@@ -4,6 +4,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <bit>
@@ -16,8 +17,9 @@ namespace {
 constexpr char kFormat[] = "1";
 // The last words of a checkpoint. Earlier releases read each as a pair at no distance, and ignore the rest.
 constexpr char kChosenStart[] = "0:0:start", kChosenResume[] = "0:0:resume";
-constexpr absl::string_view kReturningProducer = "0:0:returning:";  // its id follows
-constexpr absl::string_view kLateRecords = "0:0:late:";             // their three offsets follow
+constexpr absl::string_view kReturningProducer = "0:0:returning:";               // its id follows
+constexpr absl::string_view kLateRecords = "0:0:late:";                          // their three offsets follow
+constexpr absl::string_view kOwnFrom = "0:0:own:", kFailbackFrom = "0:0:back:";  // own_from follows
 constexpr size_t kOlderMax = 30;
 constexpr int kNearestDistance = 8;  // pairs nearer than 2^8 offsets count as equally far away
 
@@ -105,6 +107,8 @@ std::string PrintMirrorCheckpoint(const MirrorCheckpoint& checkpoint, size_t old
     absl::StrAppend(&text, " ", later.source - pair.source, ":", later.target - pair.target);
     later = pair;
   }
+  if (checkpoint.own_from >= Offset{0})
+    absl::StrAppend(&text, " ", checkpoint.is_failback ? kFailbackFrom : kOwnFrom, checkpoint.own_from.value);
   if (checkpoint.chosen != ChosenPlace::kNone)
     absl::StrAppend(&text, " ", checkpoint.chosen == ChosenPlace::kStart ? kChosenStart : kChosenResume);
   if (checkpoint.returning_producer_id >= 0)
@@ -145,6 +149,12 @@ std::optional<MirrorCheckpoint> ParseMirrorCheckpoint(absl::string_view text) {
     if (absl::StartsWith(words[i], kReturningProducer)) {
       if (!absl::SimpleAtoi(words[i].substr(kReturningProducer.size()), &checkpoint.returning_producer_id))
         return std::nullopt;
+      continue;
+    }
+    if (absl::string_view from = words[i];
+        absl::ConsumePrefix(&from, kOwnFrom) || absl::ConsumePrefix(&from, kFailbackFrom)) {
+      checkpoint.is_failback = absl::StartsWith(words[i], kFailbackFrom);
+      if (!absl::SimpleAtoi(from, &checkpoint.own_from.value)) return std::nullopt;
       continue;
     }
     if (absl::StartsWith(words[i], kLateRecords)) {

@@ -42,6 +42,10 @@ struct MirrorCheckpoint {
   ChosenPlace chosen = ChosenPlace::kNone;
   int64_t returning_producer_id = -1;  // in a failback: the source's batches of this producer came from the target
   LateRecords late = {};               // where those batches lie
+  // The mirror has written all records of the target from here on, since the last --start-at, failback or restore. -1:
+  // an earlier release has written the checkpoint.
+  Offset own_from = {};
+  bool is_failback = false;  // the target was the original before `own_from`
 
   // The copy has come as far as `to`, behind a batch of this epoch. REQUIRES: `to` is not before `next` in either log.
   void Advance(OffsetPair to, LeaderEpoch epoch);

@@ -15,6 +15,7 @@ inline constexpr char kPositionsGroups[] = "slipstream-mirror-positions.";      
 inline constexpr char kOriginsGroup[] = "slipstream-mirror-origins";                     // topic_note.h
 inline constexpr char kKeyMarksGroup[] = "slipstream-mirror-state";                      // fetcher/reading/key_marks.h
 inline constexpr char kDirectionsGroup[] = "slipstream-mirror-directions";               // direction_note.h
+inline constexpr char kAclsGroup[] = "slipstream-mirror-acls";                           // acl_note.h
 inline constexpr char kSettingsGroup[] = "slipstream-mirror-settings";                   // settings_note.h
 inline constexpr char kPromotedGroup[] = "slipstream-mirror-promoted";                   // promoted_note.h
 inline constexpr char kRestoreCheckpointsGroup[] = "slipstream-mirror-restores";         // restore_checkpoint.h

@@ -51,7 +51,7 @@ CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell te
              [this](const std::string& copy) { return chosen_.Has(copy) && !parts_.linked.IsPromoted(copy); }),
       copied_(parts, link, [this](const std::string& copy) { return !parts_.linked.IsPromoted(copy); }),
       source_(link.ConnectToSource(tasks_)),
-      producer_ids_(parts.io, parts.member.config(), [this] { return link_.stopping(); }) {}
+      producer_ids_(parts.io, parts.member.config(), link.used_up_ids(), [this] { return link_.stopping(); }) {}
 
 CutOverKind CutOver::kind() const {
   if (order_.without_source) return CutOverKind::kWithoutSource;
@@ -67,11 +67,12 @@ CutOverState CutOver::state() const {
 CutOverFacts CutOver::GatherFacts() const {
   return {.is_settled = TimeToSettle().count() == 0,
           .leads_all = !fresh_.FirstNotLed(),
-          .has_safe_producer_ids = producer_ids_.knows_next() && !PlanProducerIds().skip_to,
+          .has_safe_producer_ids = producer_ids_.knows_next() && !PlanProducerIds(),
           .followers_have_all = !handed_.FirstWithFollowersBehind(),
           .has_open_transactions = !fresh_.OpenTransactions().empty(),
           .is_giving_away = link_.gives_all_copies_away(),
-          .has_left = !FirstNotLeft()};
+          .has_left = !FirstNotLeft(),
+          .has_shared_ids = !FindSharedIds().empty()};
 }
 
 asio::awaitable<absl::Status> CutOver::Run() {
@@ -106,6 +107,7 @@ asio::awaitable<absl::Status> CutOver::Take(CutOverStep step) {
     case CutOverStep::kBegin: co_return Begin();
     case CutOverStep::kStoreNotes: co_return co_await SyncNotes();
     case CutOverStep::kAbortTransactions: co_return co_await AbortTransactions();
+    case CutOverStep::kResetSharedIds: co_return co_await ResetSharedIds();
     case CutOverStep::kGiveAway: co_return co_await GiveAway();
     case CutOverStep::kRestoreSettings: co_return co_await RestoreSettings();
     case CutOverStep::kAwaitReplicas: co_return co_await WaitForReplicas();

@@ -136,15 +136,16 @@ class CutOver {
   // --- producers (cut_over_producers.cc)
   // Returns the highest producer id of all copies that the target could give to a new producer; -1: there is none.
   int64_t HighestProducerId() const;
-  ProducerIdPlan PlanProducerIds() const;
+  std::optional<int64_t> PlanProducerIds() const;  // see PlanSkippedIds
   // Lets the target's brokers give out no producer id that the copied logs know: a new producer's first records would
   // be taken for duplicates, and dropped.
   asio::awaitable<absl::Status> SkipProducerIds();
   // Returns OK also once the controller has noticed that the broker is down.
   asio::awaitable<absl::Status> SkipIdsOfBroker(BrokerId broker, int64_t highest);
-  // Refuses a broker that is cut off, unless the source is lost: the applications have no other cluster then.
-  absl::Status CheckCutOffBrokers() const;
-  TimePoint LastArrival() const;  // when the source last got a record in a topic that has to be silent
+  // Returns the source's producers, in the chosen copies, whose ids a producer of the target may have too.
+  std::map<TopicPartition, std::vector<int64_t>> FindSharedIds() const;
+  asio::awaitable<absl::Status> ResetSharedIds();  // see producer_reset.h
+  TimePoint LastArrival() const;                   // when the source last got a record in a topic that has to be silent
   // Waits until no record has come for some seconds, and fails if they keep coming.
   asio::awaitable<absl::Status> WaitForSilence();
   // Returns an error that names the producers whose records have come since this began.

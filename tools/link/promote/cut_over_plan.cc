@@ -93,8 +93,6 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   SLIP_CO_RETURN_IF_ERROR(co_await WaitForFollowers([this] { return handed_.FirstWithSilentFollower(); },
                                                     "a broker of the target does not fetch it from the link"));
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
-  const ProducerIdPlan ids = PlanProducerIds();
-  if (ids.skip_to) SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
   int64_t lag = 0;
   for (const auto& [name, partition] : link_.partitions())
@@ -123,8 +121,8 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   }
   if (!order_.without_source) co_await TellOfGroups();
   co_await TellOfHiddenLosses();
-  if (ids.skip_to) tell_(absl::StrCat("new producers at the target would get ids above ", *ids.skip_to));
-  if (ids.is_distance_used_up) tell_(kDistanceIsUsedUp);
+  if (const std::optional<int64_t> skip_to = PlanProducerIds())
+    tell_(absl::StrCat("new producers at the target would get ids above ", *skip_to));
   TellOfAbsentBrokers();
   if (chosen_.all)
     tell_(absl::StrCat("broker ", parts_.self.value, " would leave the cluster"));

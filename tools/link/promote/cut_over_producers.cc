@@ -3,10 +3,14 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
+#include <ranges>
 
 #include "log/base/status.h"
 #include "log/base/wording.h"
 #include "tools/link/promote/cut_over.h"
+#include "tools/link/promote/producer_reset.h"
+#include "tools/link/records/linked_log.h"
 
 namespace slipstream {
 namespace {
@@ -16,6 +20,7 @@ constexpr std::chrono::seconds kSilenceOfStoppedTopic{3};
 // The last records and markers of a producer that has just been stopped may take this long.
 constexpr std::chrono::seconds kLastRecordsWait{4};
 constexpr size_t kProducersNamed = 20;
+constexpr int kResetsOfAppend = 100;  // 30 kB
 
 std::string NameSomeProducers(const std::set<std::string>& producers) {
   return ListSomeNames(std::vector<std::string>(producers.begin(), producers.end()), kProducersNamed);
@@ -44,7 +49,7 @@ int64_t CutOver::HighestProducerId() const {
   return highest;
 }
 
-ProducerIdPlan CutOver::PlanProducerIds() const {
+std::optional<int64_t> CutOver::PlanProducerIds() const {
   int64_t promised = -1;
   for (const auto& [name, topic] : parts_.linked.promoted()) promised = std::max(promised, topic.producer_ids_above);
   return PlanSkippedIds(
@@ -53,10 +58,9 @@ ProducerIdPlan CutOver::PlanProducerIds() const {
 
 asio::awaitable<absl::Status> CutOver::SkipProducerIds() {
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
-  const ProducerIdPlan plan = PlanProducerIds();
-  if (!plan.skip_to) co_return absl::OkStatus();
-  const int64_t highest = *plan.skip_to;
-  SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
+  const std::optional<int64_t> skip_to = PlanProducerIds();
+  if (!skip_to) co_return absl::OkStatus();
+  const int64_t highest = *skip_to;
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtController(parts_.member.epoch(), highest));
   // Each broker still has a block of lower ids. A link has none.
   std::set<BrokerId> skipped;
@@ -69,10 +73,8 @@ asio::awaitable<absl::Status> CutOver::SkipProducerIds() {
     SLIP_CO_RETURN_IF_ERROR(co_await Persist(skip));
     if (parts_.member.image().IsAlive(broker)) skipped.insert(broker);
   }
-  SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   TellOfAbsentBrokers();
   tell_(absl::StrCat("new producers at the target get ids above ", highest));
-  if (plan.is_distance_used_up) tell_(kDistanceIsUsedUp);
   skipped_to_ = highest;
   co_return absl::OkStatus();
 }
@@ -85,8 +87,37 @@ asio::awaitable<absl::Status> CutOver::SkipIdsOfBroker(BrokerId broker, int64_t 
   co_return is_gone() ? absl::OkStatus() : skipped;
 }
 
-absl::Status CutOver::CheckCutOffBrokers() const {
-  return order_.without_source ? absl::OkStatus() : CheckNoneIsCutOff(parts_.member.image(), parts_.self);
+std::map<TopicPartition, std::vector<int64_t>> CutOver::FindSharedIds() const {
+  std::map<TopicPartition, std::vector<int64_t>> shared;
+  handed_.ForEachLed([&](const HostedPartition& partition) {
+    for (const auto& [id, producer] : partition.log.producers().producers())
+      if (producer_ids_.MayBeGivenOut(id) && !producer.transaction_first_offset && !IsResetProducer(producer))
+        shared[partition.log.partition()].push_back(id);
+  });
+  return shared;
+}
+
+asio::awaitable<absl::Status> CutOver::ResetSharedIds() {
+  LinkedLogWriter writer(parts_.queue, parts_.logs);
+  const std::map<TopicPartition, std::vector<int64_t>> shared = FindSharedIds();
+  for (const auto& [partition, ids] : shared) {
+    for (const auto some : std::views::chunk(ids, kResetsOfAppend)) {
+      HostedPartition* const hosted = link_.Led(partition);
+      if (hosted == nullptr) break;  // another broker leads it for a moment
+      const PartitionUse use(hosted->users);
+      const auto batches = std::make_shared<std::vector<std::byte>>();
+      Offset next = hosted->log.log_end_offset();
+      for (const int64_t id : some)
+        if (const ProducerState* const producer = hosted->log.producers().Find(id))
+          next = AppendProducerReset(id, *producer, next, *batches);
+      if (batches->empty()) continue;  // they have expired
+      const absl::Status appended = co_await writer.Append(*hosted, hosted->log.log_start_offset(), *batches, batches);
+      if (!absl::IsAborted(appended)) SLIP_CO_RETURN_IF_ERROR(appended);
+    }
+  }
+  tell_(absl::StrCat("ended ", Counted(shared.size(), "partition", "partitions"),
+                     " with empty batches, since producers at the target may have the ids of the source's producers"));
+  co_return absl::OkStatus();
 }
 
 CutOver::TimePoint CutOver::LastArrival() const {

@@ -34,6 +34,7 @@ CutOverStep NextOnceBegun(CutOverKind kind, const StepsTaken& taken, const CutOv
     // Another broker may lead for a moment: only the leader can abort transactions.
     if (!facts.leads_all && !facts.is_giving_away) return kAwaitLead;
     if (facts.has_open_transactions) return kAbortTransactions;
+    if (facts.has_shared_ids && !facts.is_giving_away) return kResetSharedIds;
     return facts.followers_have_all ? kGiveAway : kAwaitFollowers;
   }
   if (!taken.Has(kRestoreSettings)) return kRestoreSettings;
@@ -58,6 +59,7 @@ const char* NameOf(CutOverStep step) {
     case CutOverStep::kBegin: return "begin";
     case CutOverStep::kStoreNotes: return "store notes";
     case CutOverStep::kAbortTransactions: return "abort transactions";
+    case CutOverStep::kResetSharedIds: return "reset shared ids";
     case CutOverStep::kGiveAway: return "give away";
     case CutOverStep::kRestoreSettings: return "restore settings";
     case CutOverStep::kAwaitReplicas: return "await replicas";

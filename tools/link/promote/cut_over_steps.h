@@ -39,6 +39,7 @@ enum class CutOverStep : uint8_t {
   // These steps cannot be undone. After a failure, promote has to run again.
   kStoreNotes,
   kAbortTransactions,
+  kResetSharedIds,
   kGiveAway,
   kRestoreSettings,
   kAwaitReplicas,
@@ -55,6 +56,7 @@ struct CutOverFacts {
   bool has_open_transactions = false;
   bool is_giving_away = false;  // an earlier call has started that, so the link takes no lead any more
   bool has_left = false;        // this broker is no replica, and brokers that were left out for that are replicas again
+  bool has_shared_ids = false;  // a log remembers batches of an id that a producer of the target may have
 };
 
 // The steps that one call has taken, and whose results still hold.

@@ -67,8 +67,8 @@ asio::awaitable<absl::Status> LostLink::Run(bool dry_run, LostPartitions begun, 
   for (const BrokerId broker : AbsentBrokers(image_, config_.broker)) tell_(DescribeAbsentBroker(broker));
   if (dry_run) co_return absl::OkStatus();
   SLIP_CO_RETURN_IF_ERROR(co_await Elect());
-  tell_("the target's own brokers lead: clients may write there now");
   const absl::Status aborted = co_await AbortTransactions();
+  tell_("the target's own brokers lead: clients may write there now");
   const absl::Status restored = co_await RestoreSettings();
   const absl::Status checked = co_await CheckNoTransactionHangs();
   unfinished_.Update(Annotate(aborted, "end the open transactions with kafka-transactions.sh abort"));
@@ -151,16 +151,19 @@ asio::awaitable<absl::Status> LostLink::SkipProducerIds() {
   // Any registered broker may ask for producer ids.
   const auto self = image_.brokers().find(config_.broker);
   if (self == image_.brokers().end() || producers_.empty()) co_return absl::OkStatus();
-  TargetProducerIds ids(io_, config_, [] { return false; });
+  UsedUpIds used_up;
+  TargetProducerIds ids(io_, config_, used_up, [] { return false; });
   SLIP_CO_RETURN_IF_ERROR(co_await ids.FindNext(self->second.epoch));
   int64_t highest = -1;
   for (const KnownProducer& producer : producers_)
     if (ids.IsWithinReach(producer.id)) highest = std::max(highest, producer.id);
-  if (highest < 0) co_return absl::OkStatus();
-  SLIP_CO_RETURN_IF_ERROR(co_await ids.SkipAtController(self->second.epoch, highest));
-  for (const auto& [id, endpoint] : live_.brokers)
-    SLIP_CO_RETURN_IF_ERROR(co_await ids.SkipAtBroker(id, endpoint, highest));
-  tell_(absl::StrCat("new producers at the target get ids above ", highest));
+  if (highest >= 0) {
+    SLIP_CO_RETURN_IF_ERROR(co_await ids.SkipAtController(self->second.epoch, highest));
+    for (const auto& [id, endpoint] : live_.brokers)
+      SLIP_CO_RETURN_IF_ERROR(co_await ids.SkipAtBroker(id, endpoint, highest));
+    tell_(absl::StrCat("new producers at the target get ids above ", highest));
+  }
+  for (KnownProducer& producer : producers_) producer.may_be_shared = ids.MayBeGivenOut(producer.id);
   co_return absl::OkStatus();
 }
 
@@ -218,13 +221,13 @@ asio::awaitable<absl::Status> LostLink::Leave(std::map<TopicPartition, std::vect
 
 asio::awaitable<absl::Status> LostLink::AbortTransactions() {
   for (const KnownProducer& producer : producers_)
-    if (producer.is_to_abort()) SLIP_CO_RETURN_IF_ERROR(co_await Abort(producer));
+    if (producer.is_to_abort() || producer.is_to_fence()) SLIP_CO_RETURN_IF_ERROR(co_await Abort(producer));
   co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
   const TopicPartition& partition = producer.in->partition;
-  const ProducerStamp stamp{producer.id, producer.epoch};
+  const ProducerStamp stamp{producer.id, static_cast<int16_t>(producer.epoch + (producer.is_to_fence() ? 1 : 0))};
   const BrokerId leader = LeaderOf(*producer.in);
   Retries retries(io_, {kStepMax});
   while (true) {

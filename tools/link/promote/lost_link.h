@@ -66,9 +66,14 @@ class LostLink {
     int16_t epoch;
     int32_t coordinator_epoch;
     bool is_in_transaction;
+    bool may_be_shared = true;  // a producer of the target may have its id
 
     // Without the offset from which clients write, the transaction may be one of the target's own.
     bool is_to_abort() const { return is_in_transaction && in->end >= Offset{0}; }
+    // Only a leader can write a reset (producer_reset.h). A marker with a higher epoch drops the remembered batches
+    // too, so that the target's producer gets an error instead of losing records. After an election it may be that
+    // producer.
+    bool is_to_fence() const { return may_be_shared && !in->is_elected && epoch < INT16_MAX; }
   };
 
   static constexpr std::chrono::seconds kStepMax{60};

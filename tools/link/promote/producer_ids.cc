@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <chrono>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -29,13 +30,17 @@ constexpr std::chrono::milliseconds kAskAgain{10};
 // A passive `join` has no listeners, and stays fenced.
 bool MayServeClients(const RegisteredBroker& broker) { return !broker.is_link && !broker.listeners.empty(); }
 
-asio::awaitable<absl::Status> TakeIdsOfBroker(TaskGroup& tasks, Connection& connection, BrokerId id, int64_t highest) {
+asio::awaitable<absl::Status> TakeIdsOfBroker(TaskGroup& tasks, Connection& connection, BrokerId id, int64_t highest,
+                                              UsedUpIds& used_up) {
   SLIP_CO_RETURN_IF_ERROR(co_await connection.Open());
   Retries retries(tasks, {kSkipAtBrokerMax});
   InitProducerIdResponse response;
   while (response.producer_id <= highest) {
     SLIP_CO_RETURN_IF_ERROR(co_await connection.Call(InitProducerIdRequest{}, response));
-    if (response.error_code == KafkaError::kNone) continue;
+    if (response.error_code == KafkaError::kNone) {
+      used_up.Add(response.producer_id, 1);
+      continue;
+    }
 
     bool goes_on = IsRetriable(response.error_code);
     if (goes_on) goes_on = co_await retries.AwaitNextTry();
@@ -57,23 +62,12 @@ asio::awaitable<void> CancelGroupWhen(TaskGroup& tasks, std::function<bool()> is
 
 }  // namespace
 
-ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts) {
+std::optional<int64_t> PlanSkippedIds(const ProducerIdFacts& facts) {
   const int64_t safe = std::max(facts.promised, facts.skipped);
   // The source may give out ids later, even if the copies know none yet.
   const bool needs_first_distance = facts.link_goes_on && safe < 0;
-  if (facts.highest <= safe && !needs_first_distance) return {};
-  return {.skip_to = std::max<int64_t>(facts.highest, 0) + (facts.link_goes_on ? kProducerIdDistance : 0),
-          .is_distance_used_up = facts.promised >= 0 && facts.skipped < 0};
-}
-
-// A controlled shutdown excuses a broker, but the controller sees none if the broker led no partitions.
-absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self) {
-  for (const auto& [id, broker] : image.brokers())
-    if (id != self && MayServeClients(broker) && broker.fenced && !broker.leaving)
-      return absl::FailedPreconditionError(absl::StrCat(
-          "broker ", id.value, " of the target is down or unreachable, and new producers could lose records if it ",
-          "returns without a restart. Restart it first, or unregister it if it is lost"));
-  return absl::OkStatus();
+  if (facts.highest <= safe && !needs_first_distance) return std::nullopt;
+  return std::max<int64_t>(facts.highest, 0) + (facts.link_goes_on ? kProducerIdDistance : 0);
 }
 
 std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self) {
@@ -84,8 +78,12 @@ std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self) {
 }
 
 std::string DescribeAbsentBroker(BrokerId broker) {
-  return absl::StrCat("broker ", broker.value, " of the target is absent: restart it before it serves producers, or ",
-                      "those producers could lose records. It gets its replicas back when it returns");
+  return absl::StrCat("broker ", broker.value, " of the target is absent: it gets its replicas back when it returns");
+}
+
+bool UsedUpIds::Contains(int64_t id) const {
+  const auto after = ends_.upper_bound(id);
+  return after != ends_.begin() && id < std::prev(after)->second;
 }
 
 asio::awaitable<absl::Status> TargetProducerIds::TakeBlock(ControllerConnection& controller, int64_t broker_epoch) {
@@ -96,6 +94,7 @@ asio::awaitable<absl::Status> TargetProducerIds::TakeBlock(ControllerConnection&
     co_return WithKafkaError(absl::UnavailableError(absl::StrCat("the controller did not allocate producer ids: ",
                                                                  KafkaErrorName(block.error_code))),
                              block.error_code);
+  used_up_.Add(block.producer_id_start, block.producer_id_len);
   next_ = std::max(next_, block.producer_id_start + block.producer_id_len);
   co_return absl::OkStatus();
 }
@@ -135,7 +134,7 @@ asio::awaitable<absl::Status> TargetProducerIds::SkipAtBroker(BrokerId id, Endpo
   TaskGroup tasks(io_);
   tasks.CloseOnCancel(*connection);
   tasks.Spawn(CancelGroupWhen(tasks, [&] { return is_stopping_() || (is_gone && is_gone()); }));
-  const absl::Status taken = co_await TakeIdsOfBroker(tasks, *connection, id, highest);
+  const absl::Status taken = co_await TakeIdsOfBroker(tasks, *connection, id, highest, used_up_);
   tasks.Cancel();
   co_await tasks.WaitForAll();
   co_return taken;

@@ -1,6 +1,6 @@
 // Keeps new producers of the target away from the producer ids that copied logs know. Each cluster counts its producers
-// from 0. If a new producer gets an id that a log knows, the log's leader takes its first records for duplicates, and
-// drops them.
+// from 0. If a producer has an id that a log knows, the log's leader may take its first records for duplicates, and
+// drop them. The ids that the target may have given out already need producer_reset.h, which costs offsets.
 #pragma once
 
 #include <absl/status/status.h>
@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,12 +31,9 @@ namespace slipstream {
 // new producer that has the id of one of them.
 inline constexpr int64_t kProducerIdsOutOfReach = 50'000'000;
 
-// While a link goes on, its source gives out further ids. The target's stay this far ahead of them, so that a producer
-// which has moved can later write to topics that are promoted after it.
+// While a link goes on, its source gives out further ids. The target's stay this far ahead of them, so that topics
+// which are promoted later need no reset.
 inline constexpr int64_t kProducerIdDistance = 10'000'000;
-inline constexpr char kDistanceIsUsedUp[] =
-    "the source's producer ids have reached the target's. So all producers that run at the target now, also those that "
-    "have moved, need a restart or a new transactional.id before they write to topics that are promoted from now on";
 
 struct ProducerIdFacts {
   int64_t highest = -1;  // in the copies, and within reach; -1: none
@@ -44,26 +42,31 @@ struct ProducerIdFacts {
   int64_t skipped = -1;  // by this cut-over so far
   bool link_goes_on = false;
 };
-struct ProducerIdPlan {
-  std::optional<int64_t> skip_to;  // nullopt: the target's ids are high enough
-  bool is_distance_used_up = false;
-  bool operator==(const ProducerIdPlan&) const = default;
-};
-ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts);  // pure
+// Returns the highest id to skip; nullopt: the target's ids are high enough. Pure.
+std::optional<int64_t> PlanSkippedIds(const ProducerIdFacts& facts);
 
-// Returns an error if a broker of the target may later give out producer ids that the copied logs know: one that is cut
-// off keeps its block of ids. One that was shut down, or starts again, gets a new block. `self`: the link's broker.
-absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self);
-// Returns the brokers that would serve clients and are not alive, and the line that says what to do about one.
+// Returns the brokers that would serve clients and are not alive, and the line about one. `self`: the link's broker.
 std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self);
 std::string DescribeAbsentBroker(BrokerId broker);
+
+// The target's ids that this process has taken, so that no producer has them.
+class UsedUpIds {
+ public:
+  void Add(int64_t first, int64_t count) { ends_[first] = first + count; }
+  bool Contains(int64_t id) const;
+
+ private:
+  std::map<int64_t, int64_t> ends_;  // of disjoint ranges, by their first ids
+};
 
 // Used on one thread, one call at a time.
 class TargetProducerIds {
  public:
-  // Asks as the broker of `config`, which outlives this. Ends with kCancelled once `is_stopping` returns true.
-  TargetProducerIds(asio::io_context& io, const KraftMemberConfig& config, std::function<bool()> is_stopping)
-      : io_(io), config_(config), is_stopping_(std::move(is_stopping)) {}
+  // Asks as the broker of `config`. That and `used_up` outlive this. Ends with kCancelled once `is_stopping` returns
+  // true.
+  TargetProducerIds(asio::io_context& io, const KraftMemberConfig& config, UsedUpIds& used_up,
+                    std::function<bool()> is_stopping)
+      : io_(io), config_(config), used_up_(used_up), is_stopping_(std::move(is_stopping)) {}
 
   // Learns which ids the target gives out now. Uses up 1,000 of them, as the start of a broker does. `broker_epoch`: of
   // the broker's registration.
@@ -74,6 +77,8 @@ class TargetProducerIds {
     SLIP_CHECK_GE(first_, 0);
     return id < first_ + kProducerIdsOutOfReach;
   }
+  // Returns true if a producer of the target may have this id, now or later.
+  bool MayBeGivenOut(int64_t id) const { return !used_up_.Contains(id) && (!knows_next() || IsWithinReach(id)); }
   // Lets the controller give out only ids above `highest`, which is at most kProducerIdDistance beyond reach.
   asio::awaitable<absl::Status> SkipAtController(int64_t broker_epoch, int64_t highest);
   // Uses up the broker's block of lower ids. Fails at once when `is_gone` returns true.
@@ -86,6 +91,7 @@ class TargetProducerIds {
 
   asio::io_context& io_;
   const KraftMemberConfig& config_;
+  UsedUpIds& used_up_;
   const std::function<bool()> is_stopping_;
   int64_t next_ = 0;    // the controller gives out none below
   int64_t first_ = -1;  // `next_` after the first FindNext; -1: there was none

@@ -159,7 +159,8 @@ std::optional<ExpectedCopy> LinkAudit::ExpectedCopyFor(const LinkedPartition& pa
       is_compared ? copy.copied_to : std::min(partition.last_batch->batch.base_offset, copy.copied_to);
   ExpectedCopy note = ExpectedCopy::SameOffsets(Offset{0}, confirmed, copy.copied_to);
   if (link_.config().PassesGaps(copy.source.topic)) note.gap_excuse = "--on-gap continue";
-  note.has_keys_in_doubt = order_.stage == Stage::kBeforeCutOver && link_.tombstones().IsInDoubt(copy.source);
+  note.has_keys_in_doubt = order_.stage != Stage::kAfterCutOver && link_.tombstones().IsInDoubt(copy.source) &&
+                           !link_.config().AcceptsKeys(copy.source.topic);
   return note;
 }
 

@@ -1,5 +1,7 @@
 #include "tools/mirror/groups/group_carrier.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -45,11 +47,45 @@ asio::awaitable<absl::Status> GroupCarrier::Carry(const std::string& group, std:
     co_return absl::OkStatus();
   }
   SLIP_CO_RETURN_IF_ERROR(co_await LeaveOutOlder(group, commits));
-  if (commits.empty()) co_return absl::OkStatus();
-  at_target_[group].written_in_look = std::numeric_limits<uint64_t>::max();
-  const absl::Status stored = co_await Store(group, std::move(commits));
-  at_target_[group].written_in_look = looks_;
-  co_return stored;
+  const std::optional<std::string> foreign = LeaveOutForeign(group, commits);
+  if (!commits.empty()) {
+    at_target_[group].written_in_look = std::numeric_limits<uint64_t>::max();
+    const absl::Status stored = co_await Store(group, std::move(commits));
+    at_target_[group].written_in_look = looks_;
+    SLIP_CO_RETURN_IF_ERROR(stored);
+  }
+  if (foreign) co_return co_await ReportForeign(group, *foreign);
+  co_return absl::OkStatus();
+}
+
+std::optional<std::string> GroupCarrier::LeaveOutForeign(const std::string& group,
+                                                         std::vector<GroupCommit>& commits) const {
+  const GroupAtTarget& at_target = at_target_.at(group);
+  const auto is_foreign = [&](const GroupCommit& commit) {
+    const GroupAtTarget::Committed* const there = at_target.Find(commit.target);
+    if (there == nullptr || !at_target.IsOfConsumer(*there)) return false;
+    const MirroredPartition* const partition = copies_.find(commit.source);
+    return partition == nullptr || there->offset > copies_.failover_end(*partition);
+  };
+  const auto first = std::ranges::find_if(commits, is_foreign);
+  if (first == commits.end() || std::ranges::contains(config_.groups.LiteralGroupNames(), group)) return std::nullopt;
+
+  std::string topic = first->target.topic;
+  std::erase_if(commits, is_foreign);
+  return topic;
+}
+
+asio::awaitable<absl::Status> GroupCarrier::ReportForeign(const std::string& group, std::string topic) {
+  if (HasMembers(group)) co_return absl::OkStatus();
+  const std::set<std::string> asked = {group};
+  SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> running, co_await FindGroupsWithMembers(admin_, asked));
+  at_target_[group].NoteMembers(!running.empty());
+  if (!running.empty()) co_return absl::OkStatus();
+
+  co_return WithAdvice(absl::FailedPreconditionError(absl::StrCat("consumers at the target have their own offsets in ",
+                                                                  topic, ", and would skip records")),
+                       "to replace their offsets, add this group's exact name to the mirror's groups; to keep them, "
+                       "leave the group out");
 }
 
 asio::awaitable<absl::Status> GroupCarrier::LeaveOutOlder(const std::string& group, std::vector<GroupCommit>& commits) {

@@ -26,6 +26,7 @@ class GroupCarrier {
                MirroredGroups& groups);
 
   // Stores the offsets, unless the group has members at the target, or later offsets that are not to be rewound.
+  // kFailedPrecondition: it has left out offsets that would replace those of the target's own consumers.
   // `group` outlives the call.
   asio::awaitable<absl::Status> Carry(const std::string& group, std::vector<GroupCommit> commits);
   // Reads the offsets and the members of all selected groups.
@@ -44,6 +45,10 @@ class GroupCarrier {
  private:
   // Drops the commits that would move a group backwards, except the rewinds of its own offsets.
   asio::awaitable<absl::Status> LeaveOutOlder(const std::string& group, std::vector<GroupCommit>& commits);
+  // Drops the commits that would make the target's own consumers skip records. Returns the topic of one.
+  std::optional<std::string> LeaveOutForeign(const std::string& group, std::vector<GroupCommit>& commits) const;
+  // Returns OK for a group that has members, since it has moved.
+  asio::awaitable<absl::Status> ReportForeign(const std::string& group, std::string topic);
   asio::awaitable<absl::Status> Store(const std::string& group, std::vector<GroupCommit> commits);
   // Stores as many as fit into one request.
   asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(const std::string& group, std::vector<GroupCommit>& commits);

@@ -77,6 +77,9 @@ struct CopyLookup {
   std::function<std::optional<MirrorCheckpoint>(const MirroredPartition&)> checkpoint_of = [](auto&) {
     return std::nullopt;
   };
+  // Returns the offset of the target up to which consumers may have committed before they failed over to the source.
+  // -1: this is no failback.
+  std::function<Offset(const MirroredPartition&)> failover_end = [](auto&) { return Offset(); };
   // See PartitionRoster::FindSkippedTopic. nullptr: the partitions are not shared.
   std::function<std::optional<std::string>(const FetchedOffsetsOfGroup&)> find_skipped_topic = nullptr;
   // Returns false if no flow in the other direction copies the group. Only then may its offsets be lowered.

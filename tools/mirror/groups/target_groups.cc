@@ -28,6 +28,7 @@ void GroupAtTarget::TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics
 void GroupAtTarget::NoteMembers(bool are_there) {
   has_members = are_there;
   if (!has_members) return;
+  had_members = true;
   for (auto& [topic, partitions] : offsets.topics())
     for (auto& [index, committed] : partitions) committed.written_for = {};
 }

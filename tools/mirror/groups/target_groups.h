@@ -27,8 +27,8 @@ struct GroupAtTarget {
     // What this process has translated into `offset`. Empty if others may have written or used the offset since.
     SourceOffset written_for = {};
   };
-  ByPartition<Committed> offsets;  // by the target's names
-  bool has_members = false;
+  ByPartition<Committed> offsets;                 // by the target's names
+  bool has_members = false, had_members = false;  // the latter at any time in this run
   uint64_t written_in_look = 0;  // the looks that had begun when the last commit ended; the maximum during a commit
 
   void TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics);  // all that it has there now
@@ -39,6 +39,10 @@ struct GroupAtTarget {
   // Returns true if the offset is still this process's own, and stands for a later one than `now` of the same topic.
   // It compares the source's offsets, because an inexact translation may fall while the group advances.
   bool IsWrittenForLater(const TopicPartition& partition, const SourceOffset& now) const;
+  // Returns true if a consumer has committed the offset. Those of Kafka Connect commit no leader epoch.
+  bool IsOfConsumer(const Committed& committed) const {
+    return committed.has_leader_epoch || (committed.has_changed && had_members);
+  }
   const Committed* Find(const TopicPartition& partition) const { return offsets.Find(partition); }  // nullptr: none
 };
 

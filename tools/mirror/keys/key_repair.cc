@@ -30,6 +30,13 @@ absl::Status CheckNoneStays(int64_t unproven_keys) {
                    Counted(unproven_keys, "key", "keys"), " that the source may never have had"));
 }
 
+absl::Status CheckNoneIsOfOthers(int64_t older_keys, const std::string& topic) {
+  if (older_keys == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the target has ", Counted(older_keys, "key", "keys"),
+      " that the source lacks, and that this mirror may not have written; remove them with --repair-keys ", topic));
+}
+
 class StaleKeyList final : public StaleKeys::Sink {
  public:
   StaleKeyList(const TopicPartition& source, const StaleKeySink& sink) : source_(source), sink_(sink) {}
@@ -114,18 +121,24 @@ KeyRepair::KeyRepair(TaskGroup& owner, const MirrorConfig& config, const MirrorC
       pause_(tasks_) {}
 
 bool KeyRepair::IsDue(const MirroredPartition& partition) const {
-  return partition.is_copied_here() && !ended_.contains(partition.source) &&
-         config_.repaired_keys.Matches(partition.source.topic).value_or(false);
+  const TopicPartition& name = partition.source;
+  if (!partition.is_copied_here() || refused_.contains(name)) return false;
+  if (IsAsked(name.topic) && !repaired_.contains(name)) return true;
+  return control_.tombstones().IsInDoubt(name) && !config_.AcceptsKeys(name.topic);
 }
 
 void KeyRepair::ListChosen() {
   chosen_.clear();
+  for (const TopicPartition& name : control_.tombstones().ListInDoubt())
+    if (!refused_.contains(name) && !config_.AcceptsKeys(name.topic)) chosen_.insert(name);
+  if (config_.repaired_keys.size() == 0) return;
+
   const std::string* topic = nullptr;
   bool matches = false;
   for (const auto& [name, partition] : partitions_) {
-    if (topic == nullptr || *topic != name.topic) matches = config_.repaired_keys.Matches(name.topic).value_or(false);
+    if (topic == nullptr || *topic != name.topic) matches = IsAsked(name.topic);
     topic = &name.topic;
-    if (matches && !ended_.contains(name)) chosen_.insert(chosen_.end(), name);
+    if (matches && !repaired_.contains(name) && !refused_.contains(name)) chosen_.insert(name);
   }
 }
 
@@ -176,10 +189,11 @@ asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
       co_await pause_.For(kRepairAgain);
       continue;
     }
-    ended_.insert(name);
+    (repaired.ok() ? repaired_ : refused_).insert(name);
     chosen_.erase(name);
     if (repaired.ok()) continue;
-    refusal_.Update(AsRefusedRepair(name, repaired));
+    // Otherwise the mark stays, and fails the audit.
+    if (IsAsked(name.topic)) refusal_.Update(AsRefusedRepair(name, repaired));
     Report(name, NoticeSeverity::kError, absl::StrCat("its keys are not repaired: ", repaired.message()));
   }
 }
@@ -200,14 +214,18 @@ asio::awaitable<absl::Status> KeyRepair::Repair(TopicPartition name) {
   std::optional<Offset> end;
   int64_t removed = 0;
   if (result.ok()) {
-    const StaleKeys::Copy copy{name, target, partition.copied_to, partition.target_end, known_from};
+    const MirrorCheckpoint* const checkpoint = control_.checkpoints().Find(partition);
+    const Offset own_from = checkpoint == nullptr ? partition.target_end : checkpoint->own_from;
+    const bool keeps_others = !IsAsked(name.topic) && own_from > known_from;
+    const StaleKeys::Copy copy{name, target, partition.copied_to, partition.target_end,
+                               keeps_others ? own_from : known_from};
     if (!waits_.contains(name)) Report(name, NoticeSeverity::kInfo, "copying pauses while its keys are compared");
     Removal removal(*this, partition);
     const absl::StatusOr<int64_t> unproven = co_await keys_.Find(copy, removal);
     result = unproven.status();
     if (result.ok()) result = co_await removal.Flush();
     if (result.ok()) end = removal.end();
-    if (result.ok()) result = CheckNoneStays(*unproven);
+    if (result.ok()) result = keeps_others ? CheckNoneIsOfOthers(*unproven, name.topic) : CheckNoneStays(*unproven);
     removed = removal.end() - copy.target_end;
   }
   if (tasks_.cancelled()) co_return absl::AbortedError("stopped");

@@ -1,5 +1,5 @@
-// Removes the keys that copies have kept because they missed tombstones: --repair-keys. Section 6 of the README has the
-// steps.
+// Removes the keys that copies have kept because they missed tombstones. Unless --repair-keys names the topic, it
+// removes only keys whose last record the mirror has written. Section 6 of the README has the steps.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ namespace slipstream {
 // Gets the source's name of a partition, and the last record at the target of a key that a repair would remove.
 using StaleKeySink = std::function<void(const TopicPartition& source, const Record& last)>;
 
-// Used on one thread. Repairs each chosen partition once in a run, one after the other.
+// Used on one thread. Repairs one partition after the other: those in doubt, and once in a run those of --repair-keys.
 class KeyRepair {
  public:
   // All outlive this.
@@ -28,7 +28,7 @@ class KeyRepair {
   using HasSettings = std::function<bool(const std::string& topic_at_target)>;
   asio::awaitable<void> Run(HasSettings has_settings);
   bool IsDue(const MirroredPartition& partition) const;
-  const absl::Status& refusal() const { return refusal_; }  // of the first partition that cannot be repaired
+  const absl::Status& refusal() const { return refusal_; }  // of the first partition of --repair-keys that failed
 
   // Names the keys of a copy that Run would remove, and changes nothing. Call it instead of Run.
   asio::awaitable<absl::Status> List(TopicPartition source, TopicPartition target, const StaleKeySink& sink);
@@ -36,6 +36,7 @@ class KeyRepair {
  private:
   class Removal;
 
+  bool IsAsked(const std::string& topic) const { return config_.repaired_keys.Matches(topic).value_or(false); }
   void ListChosen();
   MirroredPartition* FindCopiedHere(const TopicPartition& name) const;  // nullptr: it is gone, or not copied here
   // Returns the partition whose turn it is; nullptr: none is ready.
@@ -54,8 +55,8 @@ class KeyRepair {
   CopyDirections& directions_;
   const MirrorNotices& notice_;
   StaleKeys keys_;
-  std::set<TopicPartition> chosen_;               // by --repair-keys at the last ListChosen, and not ended
-  std::set<TopicPartition> ended_;                // repaired, or refused
+  std::set<TopicPartition> chosen_;  // that were due at the last ListChosen
+  std::set<TopicPartition> repaired_, refused_;
   std::map<TopicPartition, absl::Status> waits_;  // why, as reported
   TopicPartition last_tried_;                     // one that keeps failing must not hold up the others
   absl::Status refusal_;

@@ -85,6 +85,7 @@ struct MirrorPosition {
   LateRecords returning = {};                              // where those batches lie
   std::chrono::steady_clock::time_point searched_at = {};  // `target_end` is not older than this
   ChosenPlace chosen = ChosenPlace::kNone;                 // by --start-at
+  bool is_failback = false;   // the source has got its records from the target, which was the original
   bool is_unmatched = false;  // the target has records, and neither a note nor the source shows that they are copies
   bool has_returned = false;  // the source's topic was deleted, and has come back from the target or from a backup
   bool may_be_of_mirror_maker = false;  // only records show the copy, and they look as MirrorMaker 2 writes them

@@ -17,6 +17,11 @@ struct CopyEnd {
   bool is_failback = false;
 };
 
+MirrorPosition AsFailback(MirrorPosition position) {
+  position.is_failback = true;
+  return position;
+}
+
 // Returns false if MirrorMaker 2 or a mirror without checkpoints may have copied more, with a producer of its own.
 bool IsSure(const CopyEnd& end) {
   if (end.follows_checkpoint) return end.position.question != OpenQuestion::kOthersWrote || end.position.has_own_behind;
@@ -51,12 +56,12 @@ bool IsCopiedTwice(const MirrorPosition& compared, const MirrorPosition& noted) 
 PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
   if (evidence.may_have_returned) {
     if (evidence.lacks(PositionFinding::kReturned)) return {.needs = PositionFinding::kReturned};
-    if (evidence.returned) return {.position = *evidence.returned};
+    if (evidence.returned) return {.position = AsFailback(*evidence.returned)};
   }
   if (evidence.lacks(PositionFinding::kFailback)) return {.needs = PositionFinding::kFailback};
   std::optional<CopyEnd> end;
   if (evidence.failback) {
-    end = CopyEnd{.position = *evidence.failback, .is_failback = true};
+    end = CopyEnd{.position = AsFailback(*evidence.failback), .is_failback = true};
   } else if (evidence.checkpoint) {
     if (evidence.lacks(PositionFinding::kNoted)) return {.needs = PositionFinding::kNoted};
     if (evidence.noted) end = CopyEnd{.position = *evidence.noted, .follows_checkpoint = true};
@@ -64,7 +69,7 @@ PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
     if (evidence.lacks(PositionFinding::kRestored)) return {.needs = PositionFinding::kRestored};
     if (evidence.restored) return {.position = *evidence.restored};
     if (evidence.lacks(PositionFinding::kSameOffsets)) return {.needs = PositionFinding::kSameOffsets};
-    if (evidence.same_offsets) end = CopyEnd{.position = *evidence.same_offsets};
+    if (evidence.same_offsets) end = CopyEnd{.position = AsFailback(*evidence.same_offsets)};
   }
   if (!end || !IsSure(*end)) {
     if (evidence.lacks(PositionFinding::kRepaired)) return {.needs = PositionFinding::kRepaired};

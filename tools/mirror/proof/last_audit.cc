@@ -53,6 +53,8 @@ asio::awaitable<void> LastAudit::Run(std::function<bool()> records_are_done) {
   for (int audits = 0; !source.is_stopped();) {
     co_await pause_.For(kLookForLastStep);
     if (!records_are_done()) continue;
+    co_await parts_.tombstones.AwaitUpdate();
+    if (!records_are_done()) continue;  // keys are to be repaired
     GroupsAtSource groups = co_await parts_.audit.ReadGroups();
     absl::Status available = co_await AwaitGroupPass();
     available.Update(groups.FindRetriableError());

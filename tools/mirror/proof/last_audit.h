@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 
+#include "fetcher/client/tombstone_watch.h"
 #include "tools/mirror/groups/mirror_maker_topics.h"
 #include "tools/mirror/proof/mirror_audit.h"
 
@@ -19,6 +20,7 @@ class LastAudit {
     GroupSync& groups;
     const MirrorMakerTopics& checkpoints;
     MirrorAudit& audit;
+    TombstoneWatch& tombstones;
   };
 
   // All outlive this.

@@ -182,6 +182,7 @@ bool MirrorAudit::TakePositions(TopicFacts& topic, AuditFacts& facts) const {
     if (!now) continue;
     ExpectedCopy& note = topic.notes[index] = ExpectedCopyOf(*now, topic.name, config_);
     if (facts.promise == Promise::kGoal) note.goal = partition.goal;
+    note.has_keys_in_doubt = parts_.tombstones.IsInDoubt(partition.source) && !config_.AcceptsKeys(topic.name);
     topic.source_id = partition.source_topic_id;
     topic.copy_id = partition.target_topic_id.value_or(Uuid{});
   }

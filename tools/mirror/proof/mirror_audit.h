@@ -7,6 +7,7 @@
 #include <string>
 
 #include "audit/audit_watch.h"
+#include "fetcher/client/tombstone_watch.h"
 #include "tools/mirror/groups/group_sync.h"
 #include "tools/mirror/position/checkpoint_keeper.h"
 #include "tools/mirror/proof/group_places.h"
@@ -18,7 +19,9 @@
 namespace slipstream {
 
 // Returns whether a mirror removes this cause when it compares its topics' settings and ACLs.
-inline bool IsFixedWithSettings(Cause cause) { return cause == Cause::kKeepsLess || cause == Cause::kAclsMissing; }
+inline bool IsFixedWithSettings(Cause cause) {
+  return cause == Cause::kKeepsLess || cause == Cause::kAclsMissing || cause == Cause::kAclsRevoked;
+}
 
 // Of mirrors that share a topic, the one with partition 0 audits its settings and ACLs. Used on one thread; calls may
 // overlap.
@@ -29,6 +32,7 @@ class MirrorAudit {
     const MirroredPartitions& partitions;
     RecordPumps& pumps;
     const CheckpointKeeper& checkpoints;
+    const TombstoneWatch& tombstones;
     const GroupSync& groups;
     const TopicOrigins& origins;
     const TopicSync& topics;

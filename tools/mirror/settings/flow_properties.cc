@@ -363,7 +363,9 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
       .AddInt32({"refresh.topics.interval.seconds", {1, 86'400}},
                 "how often to look for new topics, partitions and settings", flow.refresh_seconds)
       .Live();
-  table.AddBool("sync.group.offsets.enabled", "copy the committed offsets of groups", config.commit_group_offsets);
+  table.AddBool("sync.group.offsets.enabled",
+                "copy the committed offsets of groups; true by default if the file sets groups",
+                config.commit_group_offsets);
   table
       .AddInt32({"sync.group.offsets.interval.seconds", {1, 86'400}},
                 "how often to copy the committed offsets of groups", flow.group_seconds)

@@ -11,12 +11,13 @@
 
 namespace slipstream {
 
-// The values that MirrorConfig has in another form. The patterns are MirrorMaker's defaults since Kafka 4.0.
+// The values that MirrorConfig has in another form. The patterns are MirrorMaker's defaults since Kafka 4.0,
+// except that the groups of Kafka Connect's sinks are copied.
 struct WrittenFlow {
   std::string from, to;  // as in `clusters`
   bool enabled = false;
   std::string topics = ".*", topics_exclude = "mm2.*\\.internal, .*\\.replica, __.*";
-  std::string groups = ".*", groups_exclude = "console-consumer-.*, connect-.*, __.*";
+  std::string groups = ".*", groups_exclude = "console-consumer-.*, __.*";
   int32_t replication_factor = -1;
   std::string policy = "DefaultReplicationPolicy", separator = ".";
   std::string renames = {}, topic_prefix = {}, accept_keys = {};

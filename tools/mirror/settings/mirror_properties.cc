@@ -428,23 +428,20 @@ class FlowReader {
     config.mirror_maker.target = written.target_alias.empty() ? to : written.target_alias;
     SLIP_ASSIGN_OR_RETURN(config.accepted_keys, ReadPatterns(written, "accept.keys", written.accept_keys));
     if (!config.group_id.empty()) absl::StrAppend(&config.group_id, ".", flow.name);
-    // As without a file, naming groups by flag or variable asks for their offsets.
+    // Naming groups asks for their offsets, unless the file turns that off.
     constexpr char kSync[] = "sync.group.offsets.enabled";
     SettingInUse& sync = *std::ranges::find(found_, absl::StrCat(flow.name, ".", kSync), &SettingInUse::name);
-    if (overrides_.given.contains("--group") || (overridden_.contains("groups") && sync.origin == "default")) {
+    const SettingInUse& groups = *std::ranges::find(found_, flow.name + ".groups", &SettingInUse::name);
+    const bool names_groups = groups.origin != "default" && !written.groups.empty();
+    if (overrides_.given.contains("--group") || (names_groups && sync.origin == "default")) {
       config.commit_group_offsets = true;
-      sync = {.name = sync.name, .value = "true", .origin = overridden_.at("groups")};
+      sync = {.name = sync.name, .value = "true", .origin = groups.origin};
     }
     flow.has_default_group_sync = sync.origin == "default";
     if (config.commit_group_offsets || config.mirror_maker.checkpoints) {
       SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written.groups));
       SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written.groups_exclude));
       config.has_default_groups_exclude = HasDefault(written, "groups.exclude");
-    } else if (sync.origin == "default" && !written.groups.empty() && written.groups != WrittenFlow().groups) {
-      SettingInUse& groups = *std::ranges::find(found_, flow.name + ".groups", &SettingInUse::name);
-      if (groups.warning.empty())
-        groups.warning =
-            absl::StrCat(groups.origin, ": no offsets of these groups are copied; set ", kSync, " to true");
     }
     config.intervals.refresh = std::chrono::seconds(written.refresh_seconds);
     config.intervals.groups = std::chrono::seconds(written.group_seconds);

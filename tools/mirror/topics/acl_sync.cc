@@ -17,6 +17,7 @@
 #include "session/admin/request_parts.h"
 #include "session/admin/topic_facts.h"
 #include "session/client/retries.h"
+#include "tools/mirror/topics/created_acls.h"
 
 namespace slipstream {
 namespace {
@@ -24,6 +25,7 @@ namespace {
 // A broker shows a new ACL only after the controller has sent it there.
 constexpr RetryLimit kAclReadTries{.time = std::chrono::milliseconds(750), .tries = 4};
 constexpr size_t kAclsNamedMax = 3;
+constexpr std::chrono::seconds kBetweenAclReads{1};  // a broker that has just started may list too few
 
 const char* AclOperationText(AclOperation operation) {
   switch (operation) {
@@ -188,16 +190,27 @@ asio::awaitable<AclFacts> ReadAclFacts(Admin& source, Admin& target, MirroredTop
   facts.wanted = facts.present = std::set<std::string>();
   if (here.ok()) facts.wanted = WantedAcls(*here, topics);
 
+  absl::StatusOr<AclNotes> notes = AclNotes();
+  if (here.ok()) notes = co_await ReadAclNotes(target);
+  if (!notes.ok()) {
+    facts.present = notes.status();
+    co_return facts;
+  }
+
   // Brokers learn of new ACLs after the controller.
   Retries retries(target.io(), kAclReadTries);
-  for (bool goes_on = !facts.wanted->empty(); goes_on;) {
+  for (bool goes_on = !facts.wanted->empty() || !notes->empty(); goes_on;) {
     const absl::StatusOr<std::vector<DescribeAclsResource>> there = co_await target.DescribeTopicAcls();
     if (!there.ok()) {
       facts.present = there.status();
       break;
     }
-    for (const AclCreation& acl : AclsOfCopies(*there, topics)) facts.present->insert(PrintAcl(acl));
-    if (std::ranges::includes(*facts.present, *facts.wanted)) break;
+    const std::set<AclCreation> present = AclsOfCopies(*there, topics);
+    for (const AclCreation& acl : present) facts.present->insert(PrintAcl(acl));
+    facts.revoked.clear();
+    for (const AclCreation& acl : FindRevokedAcls(*notes, present, AclsForTarget(*here, topics)))
+      facts.revoked.insert(PrintAcl(acl));
+    if (std::ranges::includes(*facts.present, *facts.wanted) && facts.revoked.empty()) break;
 
     goes_on = co_await retries.AwaitNextTry();
   }
@@ -247,7 +260,8 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   const absl::StatusOr<std::vector<DescribeAclsResource>> there = co_await target_.DescribeTopicAcls();
   if (IsRetriable(there.status())) co_return there.status();
   const std::set<AclCreation> present = there.ok() ? AclsOfCopies(*there, topics) : created_;
-  std::vector<AclCreation> missing = AclsForTarget(here, topics);
+  const std::vector<AclCreation> wanted = AclsForTarget(here, topics);
+  std::vector<AclCreation> missing = wanted;
   std::erase_if(missing, [&](const AclCreation& acl) { return present.contains(acl); });
   std::string warning;
   if (there.ok()) {
@@ -257,9 +271,18 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   absl::Status result;
   for (size_t i = 0; i < missing.size(); ++i) {
     if (results[i].ok()) created_.insert(missing[i]);
+    if (results[i].ok() && there.ok() && missing[i].permission_type == AclPermission::kAllow)
+      unnoted_.insert(missing[i]);
     result.Update(results[i]);
   }
   if (!there.ok()) co_return result;
+
+  const absl::StatusOr<std::vector<AclCreation>> removed = co_await TakeBack(topics, wanted, *there);
+  result.Update(removed.status());
+  if (removed.ok() && !removed->empty()) {
+    notice_({.text = absl::StrCat("removed ACLs that the source has revoked: ", NameSomeAcls(*removed))});
+    co_return result;  // `there` is outdated, so the next pass reports what is left
+  }
   const std::set<std::string> before = std::exchange(reported_, {});
   std::vector<FollowNotice> notices = ExplainLeftAcls(here, *there, topics, created_);
   if (!warning.empty()) notices.push_back({.severity = NoticeSeverity::kWarning, .text = warning});
@@ -268,6 +291,48 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
     reported_.insert(left.text);
   }
   co_return result;
+}
+
+asio::awaitable<absl::StatusOr<std::vector<AclCreation>>> AclSync::TakeBack(
+    const MirroredTopics& topics, const std::vector<AclCreation>& wanted,
+    const std::vector<DescribeAclsResource>& there) {
+  SLIP_CO_ASSIGN_OR_RETURN(const AclNotes notes, co_await ReadAclNotes(target_));
+  const std::set<AclCreation> present = AclsOfCopies(there, topics);
+  std::set<AclCreation> own = unnoted_;
+  own.insert_range(FindNotedAcls(notes, present));
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreAclNotes(target_, topics, notes, own));
+  unnoted_.clear();
+
+  std::vector<AclCreation> revoked = FindRevokedAcls(notes, present, wanted);
+  if (revoked.empty()) co_return revoked;
+  InterruptibleSleep pause(co_await asio::this_coro::executor);
+  co_await pause.For(kBetweenAclReads);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto again, co_await source_.DescribeTopicAcls());
+  const std::vector<AclCreation> wanted_again = AclsForTarget(again, topics);
+  std::erase_if(revoked, [&](const AclCreation& acl) { return std::ranges::binary_search(wanted_again, acl); });
+
+  // After a move people clean up the source, and the rules belong to the target from then on.
+  SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> moved, co_await FindTopicsWithReaders(target_));
+  const auto has_moved = [&moved](const AclCreation& acl) { return moved.contains(acl.resource_name); };
+  for (const AclCreation& acl : revoked)
+    if (has_moved(acl)) own.erase(acl);
+  std::erase_if(revoked, has_moved);
+
+  SLIP_CO_ASSIGN_OR_RETURN(const auto now_there, co_await target_.DescribeTopicAcls());
+  const std::set<AclCreation> now_present = AclsOfCopies(now_there, topics);
+  std::erase_if(revoked, [&](const AclCreation& acl) { return !now_present.contains(acl); });
+  if (const std::vector<AclCreation> last = TakeLastAcls(now_there, revoked); !last.empty()) {
+    SLIP_CO_ASSIGN_OR_RETURN(const AccessWithoutAcl access, co_await ReadAccessWithoutAcl(target_));
+    if (access == AccessWithoutAcl::kSuperUsers) revoked.append_range(last);
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.DeleteAcls(revoked));
+
+  for (const AclCreation& acl : revoked) {
+    own.erase(acl);
+    created_.erase(acl);
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreAclNotes(target_, topics, notes, own));
+  co_return revoked;
 }
 
 }  // namespace slipstream

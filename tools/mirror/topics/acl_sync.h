@@ -42,18 +42,23 @@ class AclSync {
   AclSync(Admin& source, Admin& target, const std::function<void(const FollowNotice&)>& notice)
       : source_(source), target_(target), notice_(notice), failure_(notice, "ACLs are not copied") {}
 
-  // Creates what is missing. It removes nothing: an ACL at the target may be there for another reason. A refusal, and
-  // each difference that stays, is reported once.
+  // Creates what is missing, and removes the permissions that a mirror has created and the source has revoked. Any
+  // other ACL may be at the target for another reason. A refusal, and each difference that stays, is reported once.
   asio::awaitable<void> Sync(const MirroredTopics& topics);
 
  private:
   asio::awaitable<absl::Status> Create(const MirroredTopics& topics);
+  // Returns the rules that it has removed. `there`: the target's ACLs before this pass has created any.
+  asio::awaitable<absl::StatusOr<std::vector<AclCreation>>> TakeBack(const MirroredTopics& topics,
+                                                                     const std::vector<AclCreation>& wanted,
+                                                                     const std::vector<DescribeAclsResource>& there);
 
   Admin& source_;
   Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   FailureNotice failure_;
   std::set<AclCreation> created_;
+  std::set<AclCreation> unnoted_;   // ALLOW rules that it has seen absent and then created, and that no note has yet
   std::set<std::string> reported_;  // at the last call
 };
 

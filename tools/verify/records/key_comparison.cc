@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "fetcher/reading/fetched_batches.h"
+#include "log/base/async_event.h"
 #include "log/base/status.h"
 #include "log/base/wording.h"
 #include "settings/printable.h"
@@ -48,8 +49,13 @@ asio::awaitable<std::string> NameKeys(ComparedCluster& cluster, const DifferentK
 // Reads the committed records of a cluster's present partition.
 class KeyComparison::LogScan {
  public:
-  LogScan(ComparedCluster& cluster, const PartitionBounds& bounds)
-      : cluster_(cluster), start_(bounds.start), at_(bounds.start), end_(bounds.end), asked_at_(bounds.received_at) {
+  LogScan(ComparedCluster& cluster, const PartitionBounds& bounds, bool was_read)
+      : cluster_(cluster),
+        start_(bounds.start),
+        at_(bounds.start),
+        end_(bounds.end),
+        asked_at_(bounds.received_at),
+        was_begun_(was_read) {
     if (start_ > Offset{0}) first_hole_ = Offset{0};
   }
 
@@ -104,7 +110,7 @@ class KeyComparison::LogScan {
   Offset start_, at_, end_;
   const ComparedCluster::TimePoint asked_at_;
   Offset first_hole_ = kBeyondAnyEnd;
-  bool was_begun_ = false, is_first_time_ = true;
+  bool was_begun_, is_first_time_ = true;
 };
 
 asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(TopicPartition in_a, TopicPartition in_b,
@@ -112,24 +118,50 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(To
   PartitionBounds of_a, of_b;
   SLIP_CO_RETURN_IF_ERROR(co_await a_.Begin(in_a, ComparedCluster::TimePoint(), of_a));
   SLIP_CO_RETURN_IF_ERROR(co_await b_.Begin(in_b, of_a.received_at, of_b));  // an earlier end would look like a lag
-  LogScan a(a_, of_a), b(b_, of_b);
-  LastValues values(topics_.CopiedTo(in_a, of_b), of_a.end,
-                    std::max(KeyTable::DefaultKeys() / threads, kKeysOfThreadMin));
+  const size_t keys_max = std::max(KeyTable::DefaultKeys() / threads, kKeysOfThreadMin);
+  CatchUpWait wait(lag_, in_a);
+  InterruptibleSleep sleep(co_await asio::this_coro::executor);
+  // The offsets of the two logs differ, so only another comparison shows whether B has caught up.
+  for (;; is_repeated_ = true) {
+    SLIP_CO_ASSIGN_OR_RETURN(Round round, co_await CompareOnce(in_a, of_a, of_b, keys_max, wait));
+    if (round.is_final) co_return std::move(round.difference);
+    findings_.Retract();
+
+    for (const Offset compared = of_b.end; of_b.end == compared;) {
+      const auto pause = wait.NextPause(of_b.end, std::chrono::steady_clock::now());
+      if (!pause) break;
+      co_await sleep.For(*pause);
+      SLIP_CO_RETURN_IF_ERROR(co_await b_.LookUpLaterEnd(std::chrono::steady_clock::now(), kBeyondAnyEnd, of_b.end));
+      of_b.received_at = std::chrono::steady_clock::now();
+    }
+  }
+}
+
+asio::awaitable<absl::StatusOr<KeyComparison::Round>> KeyComparison::CompareOnce(const TopicPartition& in_a,
+                                                                                 const PartitionBounds& of_a,
+                                                                                 const PartitionBounds& of_b,
+                                                                                 size_t keys_max,
+                                                                                 const CatchUpWait& wait) {
+  LogScan a(a_, of_a, is_repeated_), b(b_, of_b, is_repeated_);
+  LastValues values(topics_.CopiedTo(in_a, of_b), of_a.end, keys_max);
   KeyVerdict verdict;
   do {
     SLIP_CO_RETURN_IF_ERROR(co_await CompareSlice(in_a, a, b, values, verdict));
   } while (values.NextSlice());
   values.Conclude(FindMayLack(in_a, a, b), verdict);
   findings_.has_further_keys = verdict.only_in_copy.count > 0;
-  if (verdict.differences() > 0) co_return co_await Describe(in_a, verdict);
+  if (verdict.differences() > 0) co_return Round{co_await Describe(in_a, verdict)};
+
+  const int64_t uncopied = verdict.pending > 0 ? values.lag() : 0;
+  if (uncopied > 0 && lag_.waits()) co_return Round{.difference = std::nullopt, .is_final = false};
   const int64_t held_back = std::max<int64_t>(0, of_a.end - a.at());  // by an open transaction
-  const int64_t lag = (verdict.pending > 0 ? values.lag() : 0) + held_back;
-  if (lag > lag_max_.value_or(lag))
-    co_return Difference{in_a, b.at(), lag == held_back ? "open transaction" : "end",
-                         absl::StrCat("has ", lag, " more records"), absl::StrCat("ends at ", b.at().value)};
+  const int64_t lag = uncopied + held_back;
+  if (!lag_.Allows(lag) || (uncopied > 0 && wait.has_stalled()))
+    co_return Round{Difference{in_a, b.at(), lag == held_back ? "open transaction" : "end",
+                               absl::StrCat("has ", lag, " more records"), absl::StrCat("ends at ", b.at().value)}};
   CountOlder(in_a, verdict);
   if (lag > 0) findings_.behind.push_back({.in_a = false, .end = b.at(), .lag = lag});
-  co_return std::nullopt;
+  co_return Round{};
 }
 
 asio::awaitable<absl::Status> KeyComparison::CompareSlice(const TopicPartition& in_a, LogScan& a, LogScan& b,

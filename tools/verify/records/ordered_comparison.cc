@@ -12,6 +12,7 @@
 #include "audit/read_record.h"
 #include "fetcher/client/partition_error.h"
 #include "fetcher/reading/record_fingerprint.h"
+#include "log/base/async_event.h"
 #include "log/base/status.h"
 #include "tools/mirror/records/outgoing_records.h"
 
@@ -91,6 +92,18 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> SkipToStartOf(RecordStre
   }
 }
 
+// Waits until the copy has another record, or `wait` is over.
+asio::awaitable<absl::Status> AwaitRecord(RecordStream& copy, CatchUpWait& wait) {
+  InterruptibleSleep sleep(co_await asio::this_coro::executor);
+  for (ComparedCluster::TimePoint not_before = copy.end_known_at();; not_before = std::chrono::steady_clock::now()) {
+    SLIP_CO_RETURN_IF_ERROR(co_await copy.ReadNewer(not_before));
+    if (!copy.records().empty()) co_return absl::OkStatus();
+    const auto pause = wait.NextPause(copy.end(), std::chrono::steady_clock::now());
+    if (!pause) co_return absl::OkStatus();
+    co_await sleep.For(*pause);
+  }
+}
+
 // Drops the records below `end`, which the other side has deleted together with all its others.
 asio::awaitable<absl::Status> DropBelow(Offset end, RecordStream& stream, OlderRecords& older) {
   for (std::deque<ReadRecord>& records = stream.records();; records.pop_front()) {
@@ -137,13 +150,18 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> OrderedComparison::Ru
   }
   // Without any record in A there is nothing that says where B's records belong.
   const bool a_has_expired = a.records().empty() && a.start() > Offset{0};
-  bool a_was_behind = false;
+  // The side that was behind gets a later end, and the comparison ends where the other side does.
+  bool a_was_behind = false, b_was_behind = false;
+  CatchUpWait wait(lag_, in_a);
   for (;;) {
     for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(1));
     // B's end was read later than A's, so B may have copies of newer records. A has these records now.
-    if (a.records().empty() && !b.records().empty() && !a_has_expired) {
+    if (a.records().empty() && !b.records().empty() && !a_has_expired && !b_was_behind) {
       a_was_behind = true;
       SLIP_CO_RETURN_IF_ERROR(co_await a.ReadNewer(b.end_known_at()));
+    } else if (b.records().empty() && !a.records().empty() && !a_was_behind && lag_.waits()) {
+      b_was_behind = true;
+      SLIP_CO_RETURN_IF_ERROR(co_await AwaitRecord(b, wait));
     }
     const size_t both = std::min(a.records().size(), b.records().size());
     if (both == 0) break;
@@ -159,11 +177,11 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> OrderedComparison::Ru
   }
   const bool a_is_behind = a.records().empty();
   RecordStream& ahead = a_is_behind ? b : a;
-  if (!ahead.records().empty() && (a_is_behind || !a_was_behind)) {
+  if (!ahead.records().empty() && (a_is_behind ? !b_was_behind : !a_was_behind)) {
     SLIP_CO_RETURN_IF_ERROR(co_await ahead.Fill(std::numeric_limits<size_t>::max()));
     const auto lag = static_cast<int64_t>(ahead.records().size());
     const Offset end = (a_is_behind ? a : b).end();
-    if ((a_is_behind && !a_has_expired) || lag > lag_max_.value_or(lag)) {
+    if ((a_is_behind && !a_has_expired) || !lag_.Allows(lag) || wait.has_stalled()) {
       const std::string ends = absl::StrCat("ends at ", end.value),
                         has_more = absl::StrCat("has ", lag, " more records");
       co_return Difference{in_a, end, "end", a_is_behind ? ends : has_more, a_is_behind ? has_more : ends};
@@ -171,7 +189,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> OrderedComparison::Ru
     findings_.behind.push_back({.in_a = a_is_behind, .end = end, .lag = lag});
   }
   if (const int64_t waiting = a.held_back(); waiting > 0) {
-    if (waiting > lag_max_.value_or(waiting))
+    if (!lag_.Allows(waiting))
       co_return Difference{in_a, a.end(), "open transaction", absl::StrCat("has ", waiting, " offsets after it"),
                            absl::StrCat("ends at ", b.end().value)};
     findings_.behind.push_back({.in_a = false, .end = b.end(), .lag = waiting});

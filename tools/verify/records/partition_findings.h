@@ -34,7 +34,10 @@ class PartitionFindings {
     if (new_.records >= kRecordsMax || new_.bytes >= kBytesMax) ReportRecords();
   }
   // Call one of these at the end. Retract is for a partition that will be compared again.
-  void Retract() { report_.CountRecords(partition_, -reported_.records, -reported_.bytes); }
+  void Retract() {
+    report_.CountRecords(partition_, -reported_.records, -reported_.bytes);
+    new_ = reported_ = {};
+  }
   void Report() {
     ReportRecords();
     report_.CountStart(a_begins_later, b_begins_later);

@@ -79,9 +79,10 @@ struct CommonPartitions {
 // One thread's connections to both clusters. Its calls block.
 class ClusterPair {
  public:
-  // Both outlive this.
-  ClusterPair(const VerifyRequest& request, VerifyReport& report)
+  // All outlive this.
+  ClusterPair(const VerifyRequest& request, LagLimit& lag, VerifyReport& report)
       : request_(request),
+        lag_(lag),
         report_(report),
         a_(io_, request.a.brokers, request.a.client, "first cluster", ReadMode::kCommittedRecords, request.warn),
         b_(io_, request.b.brokers, request.b.client, "second cluster", ReadMode::kCommittedRecords, request.warn) {}
@@ -120,6 +121,7 @@ class ClusterPair {
   asio::awaitable<void> OfferShare(ComparingThreads& threads, TaskGroup& task);
 
   const VerifyRequest& request_;
+  LagLimit& lag_;
   VerifyReport& report_;
   asio::io_context io_{1};
   ComparedCluster a_, b_;
@@ -173,8 +175,8 @@ asio::awaitable<absl::Status> ClusterPair::ComparePartition(const CommonPartitio
                                                             size_t number) {
   const TopicPartition &in_a = common.in_a[number], &in_b = common.in_b[number];
   PartitionFindings findings(report_, in_a);
-  KeyComparison keys(a_, b_, *common.topics, request_.options.lag_max, findings);
-  OrderedComparison records(a_, b_, *common.topics, request_.options.lag_max, findings);
+  KeyComparison keys(a_, b_, *common.topics, lag_, findings);
+  OrderedComparison records(a_, b_, *common.topics, lag_, findings);
   absl::StatusOr<std::optional<Difference>> compared;
   if (common.topics->IsCompacted(in_a.topic))
     compared = co_await keys.Run(in_a, in_b, threads.count());
@@ -221,11 +223,11 @@ asio::awaitable<absl::Status> ExplainKeysOf(ComparedTopics& topics, std::set<std
   co_return absl::OkStatus();
 }
 
-absl::Status CompareOnThreads(const VerifyRequest& request, ClusterPair& first, VerifyReport& report) {
+absl::Status CompareOnThreads(const VerifyRequest& request, ClusterPair& first, LagLimit& lag, VerifyReport& report) {
   CommonPartitions common;
   SLIP_RETURN_IF_ERROR(first.Open(common));
   const auto help = [&](ComparingThreads& all, ComparingThreads::Share share) {
-    ClusterPair pair(request, report);
+    ClusterPair pair(request, lag, report);
     absl::Status helped = pair.OpenLike(first);
     if (helped.ok()) helped = pair.Compare(common, all, std::move(share));
     if (!helped.ok()) all.Stop();
@@ -244,8 +246,9 @@ absl::Status CompareOnThreads(const VerifyRequest& request, ClusterPair& first, 
 }  // namespace
 
 absl::Status CompareRecords(const VerifyRequest& request, VerifyReport& report) {
-  ClusterPair first(request, report);
-  const absl::Status compared = CompareOnThreads(request, first, report);
+  LagLimit lag(request.options.lag_max, /*may_wait=*/!request.options.complete, request.warn);
+  ClusterPair first(request, lag, report);
+  const absl::Status compared = CompareOnThreads(request, first, lag, report);
   first.Close();
   return compared;
 }
