@@ -141,7 +141,7 @@ absl::Status BatchIntake::TakeBatches(ImportedPartition& partition, const Partit
       if (!status.ok()) break;
       rest = *std::move(cut);
     }
-    if (LacksOffsets(batch, position.offset)) sinks_.tombstones.OnHole(partition.name());
+    if (ShowsRemovedRecords(batch, position.offset)) sinks_.tombstones.OnHole(partition.name());
     position.Pass(batch);
     position.last = std::nullopt;
     if (position.topic_id.IsZero() && !position.first) position.first = FingerprintLastRecord(batch, position.offset);

@@ -184,7 +184,8 @@ std::optional<size_t> FetchResponseHandler::AcceptRecords(FollowedPartition& par
     return std::nullopt;
   }
 
-  const bool has_hole = std::cmp_less(run.records, run.next_offset - fetch_offset);
+  const bool has_hole = std::cmp_less(run.records, run.next_offset - fetch_offset) &&
+                        ShowsRemovedRecords(records.first(run.bytes), fetch_offset);
   partition.copy_again_from = partitions_.tombstones().OnResponse(partition, data.tombstone_bound, has_hole);
   if (partition.copy_again_from) {
     partitions_.Become(partition, FetchState::kTruncating);

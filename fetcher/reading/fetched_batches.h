@@ -24,6 +24,19 @@ inline bool LacksOffsets(const RecordBatchView& batch, Offset expected) {
   return batch.base_offset() > expected || batch.record_count() <= batch.last_offset_delta();
 }
 
+// The same, but not for the empty batches that `promote` appends, which never had records. Unlike a batch that
+// compaction has emptied, they have no timestamp.
+inline bool ShowsRemovedRecords(const RecordBatchView& batch, Offset expected) {
+  const bool is_of_promote = batch.record_count() == 0 && batch.last_offset_delta() == 0 && batch.producer_id() >= 0 &&
+                             batch.max_timestamp() < Timestamp{0};
+  return is_of_promote ? batch.base_offset() > expected : LacksOffsets(batch, expected);
+}
+inline bool ShowsRemovedRecords(ByteSpan batches, Offset expected) {
+  for (BatchWalker walker(batches); walker.Next(); expected = walker.batch().next_offset())
+    if (ShowsRemovedRecords(walker.batch(), expected)) return true;
+  return false;
+}
+
 // Returns true if the source's cleaner has rewritten the batch.
 inline bool WasCleaned(const RecordBatchView& batch) {
   return LacksOffsets(batch, batch.base_offset()) || batch.has_delete_horizon();

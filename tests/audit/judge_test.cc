@@ -118,7 +118,7 @@ std::vector<JudgedCase> JudgedCases() {
       {kSourceLost, all, [](auto& p) { p.Elect(3, 190), p.source.end = Offset{205}; }},
       {kSourceUnknown, all, [](auto& p) { p.Elect(3, 200), p.topic.epoch_ends[0] = silent; }},
       {kEndLost, all, [](auto& p) { p.note.replaced = 10; }},
-      {kMissedTombstones, gate, [](auto& p) { p.note.has_keys_in_doubt = true; }},
+      {kMissedTombstones, all, [](auto& p) { p.note.has_keys_in_doubt = true; }},
       {kLag, ends, [](auto& p) { p.source.end = Offset{201}; }},
       {kLag, gate, [](auto& p) { p.source.end = Offset{201}, p.note.goal = Offset{200}; }},
       {kGap, all,
@@ -197,7 +197,7 @@ std::vector<JudgedCase> JudgedCases() {
       {kEndLost, all,
        [](auto& p) { p.all.is_copy_stored = true, p.topic.copy->partitions[0] = absl::DataLossError("lost"); }},
       {kAgrees, none, [](auto& p) { p.topic.notes.clear(), p.topic.same_records = {0}; }},
-      {kMissedTombstones, gate, [](auto& p) { p.note.has_keys_in_doubt = true, p.topic.same_records = {0}; }},
+      {kMissedTombstones, all, [](auto& p) { p.note.has_keys_in_doubt = true, p.topic.same_records = {0}; }},
       {kAgrees, none, [](auto& p) { p.note.has_keys_in_doubt = true, p.topic.same_keys = {0}; }},
       {kGroupLag, ends, [](auto& p) { p.group.skipped_elsewhere = "no leader"; }},
       {kGroupLag, ends, [](auto& p) { p.offset.copy = Offset{99}, p.all.group_lag_max = 1; }},
@@ -217,6 +217,7 @@ std::vector<JudgedCase> JudgedCases() {
          p.all.subjects = {{"a-value", SubjectState::kUnknown}};
        }},
 
+      {kAclsRevoked, all, [](auto& p) { p.all.acls->revoked = {"ALLOW READ"}; }},
       {kAclsMissing, all, [](auto& p) { p.all.acls->present->clear(); }},
       {kCopyUnknown, gate, [](auto& p) { p.all.acls->present = refused; }},
   };

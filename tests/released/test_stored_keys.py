@@ -1,7 +1,7 @@
 """The key marks and repairs that a release stored keep their meaning. write_keys in write_log_dirs.py says what there is."""
 
 from tests.released.program import DELETED_KEYS, KEYS_FLAGS, ProgramTest
-from tests.support.program_runs import EXIT_DONE
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE
 
 WARNING = "missed tombstones"
 
@@ -22,12 +22,12 @@ class KeysTest(ProgramTest):
         super().setUp()
         (_, self.source), (_, self.target) = self.serve("keys-source"), self.serve("keys-target")
 
-    def mirror(self, topic, *words):
-        return self.check(EXIT_DONE, "mirror", "--source", self.source.address, "--target", self.target.address, "--topic", topic, *KEYS_FLAGS,
+    def mirror(self, topic, *words, expected=EXIT_DONE):
+        return self.check(expected, "mirror", "--source", self.source.address, "--target", self.target.address, "--topic", topic, *KEYS_FLAGS,
                           "--until", "caught-up", *words)
 
-    def follow(self, topic, *words):
-        return self.check(EXIT_DONE, "follow", "--bootstrap-server", self.source.address, "--log-dir", self.dir / "keys-followed",
+    def follow(self, topic, *words, expected=EXIT_DONE):
+        return self.check(expected, "follow", "--bootstrap-server", self.source.address, "--log-dir", self.dir / "keys-followed",
                           "--topic", topic, "--until", "caught-up", *words)
 
     def delete_group(self, prefix):
@@ -46,7 +46,7 @@ class KeysTest(ProgramTest):
     def test_a_mark_stays_until_it_is_accepted(self):
         for command in (self.mirror, self.follow):
             with self.subTest(command.__name__):
-                self.assertIn(WARNING, command("marked").stderr)
+                self.assertIn(WARNING, command("marked", expected=EXIT_DIVERGENCE).stderr)
                 command("marked", "--accept-keys", "marked")
                 self.assertNotIn(WARNING, command("marked").stderr)
 
@@ -63,8 +63,8 @@ class KeysTest(ProgramTest):
         # Shows that test_a_copy_that_was_whole_gets_no_mark passes only if the times are read.
         self.delete_group("slipstream-mirror-state")
         (self.dir / "keys-followed" / "slipstream-key-marks").unlink()
-        for command in (self.mirror, self.follow):
-            self.assertIn(WARNING, command("whole").stderr)
+        self.assertIn("removed 0 keys", self.mirror("whole").output)
+        self.assertIn(WARNING, self.follow("whole", expected=EXIT_DIVERGENCE).stderr)
 
     def test_the_mirror_resumes_after_a_repair(self):
         self.assert_resumes_after_the_repair("repaired")

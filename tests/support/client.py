@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from tests.support import api_keys
 from tests.support.exchange import errors_in, exchange, one_partition
-\1, request, string
+from tests.support.kafka_wire import WireClient, array, data, int8, int16, int32, int64, request, string
 from tests.support.log_files import batches
 from tests.support.messages import Message, partitions_of
 from tests.support.record_batches import Record, record_batch, records_in

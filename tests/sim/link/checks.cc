@@ -75,7 +75,8 @@ void LinkChecks::OnCopied(const TopicPartition& name, ByteSpan batch) {
         const RecordBatchView original = stored.view();
         return original.base_offset() == view.base_offset() && original.crc() == view.crc() && view.CrcValid();
       });
-  if (!is_of_source && !(view.is_control() && has_begun_(name.topic)))
+  const bool has_no_records = view.is_control() || view.record_count() == 0;
+  if (!is_of_source && !(has_no_records && has_begun_(name.topic)))
     trace_.Report("COPY", absl::StrCat(text, " differs from the source"));
 }
 
@@ -127,6 +128,7 @@ void LinkChecks::CheckHandedOver(const TopicPartition& name, Offset end) {
     if (broker != state.leader) continue;
     if (!log.open_transactions().empty()) trace_.Report("OPEN", absl::StrCat(text, " has an open transaction"));
     CheckProducerIds(name, log);
+    CheckRunningProducers(name, log);
   }
 }
 
@@ -150,6 +152,23 @@ void LinkChecks::CheckProducerIds(const TopicPartition& name, const ModelLog& lo
     if (const int64_t known = batch.view().producer_id(); known >= next)
       return trace_.Report("IDS",
                            absl::StrCat(name.ToString(), " knows producer ", known, ", and a new one gets ", next));
+}
+
+// A broker remembers the last five batches of a producer's present epoch.
+void LinkChecks::CheckRunningProducers(const TopicPartition& name, const ModelLog& log) {
+  for (const int64_t producer : workload_.target_producers()) {
+    int16_t epoch = -1;
+    int forgotten_after = 0;  // further batches
+    for (const ModelLog::Batch& stored : log.batches()) {
+      const RecordBatchView batch = stored.view();
+      if (batch.producer_id() != producer) continue;
+      if (std::exchange(epoch, batch.producer_epoch()) != batch.producer_epoch()) forgotten_after = 0;
+      if (!batch.is_control()) forgotten_after = batch.record_count() > 0 ? 5 : forgotten_after - 1;
+    }
+    if (forgotten_after > 0)
+      trace_.Report("IDS", absl::StrCat(name.ToString(), " remembers records of producer ", producer,
+                                        ", which runs at the target"));
+  }
 }
 
 void LinkChecks::CheckGone(const std::vector<std::string>& lines) {

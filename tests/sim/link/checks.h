@@ -56,6 +56,7 @@ class LinkChecks {
   void CheckHandedOver(const TopicPartition& name, Offset end);
   void CheckSettings(const Promise& promise, const std::string& topic, const std::vector<std::string>& lines);
   void CheckProducerIds(const TopicPartition& name, const ModelLog& log);
+  void CheckRunningProducers(const TopicPartition& name, const ModelLog& log);
   std::optional<sim::Violation> CheckReplicas(const TopicPartition& name, size_t least, size_t most) const;
 
   sim::Trace& trace_;

@@ -1,18 +1,23 @@
 // How the brokers and the controller of a ModelCluster respond, beyond what every model of a broker does.
 #include <absl/strings/str_cat.h>
 
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
 
 #include "log/base/status.h"
+#include "log/producer_state.h"
+#include "log/record/record_batch_writer.h"
 #include "session/wire/messages/describe_acls.h"
 #include "session/wire/messages/describe_cluster.h"
 #include "session/wire/messages/describe_groups.h"
+#include "session/wire/messages/describe_producers.h"
 #include "session/wire/messages/envelope.h"
 #include "session/wire/messages/init_producer_id.h"
 #include "session/wire/messages/list_transactions.h"
 #include "session/wire/messages/offset_delete.h"
+#include "session/wire/messages/write_txn_markers.h"
 #include "tests/sim/kafka/model_broker.h"
 #include "tests/sim/kafka/request_list.h"
 #include "tests/sim/link/model_cluster.h"
@@ -23,15 +28,14 @@ namespace {
 constexpr size_t kLeaderFetchBytes = 1000;
 
 // Each node responds to all of them: the brokers pass on what is for the controller.
-using ServedRequests =
-    kafka_sim::RequestList<ApiVersionsRequest, MetadataRequest, DescribeClusterRequest, DescribeAclsRequest,
-                           FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest, DescribeConfigsRequest,
-                           InitProducerIdRequest, ListTransactionsRequest, FindCoordinatorRequest, ListGroupsRequest,
-                           DescribeGroupsRequest, OffsetFetchRequest, OffsetCommitRequest, OffsetDeleteRequest,
-                           BrokerRegistrationRequest, BrokerHeartbeatRequest, UnregisterBrokerRequest,
-                           AllocateProducerIdsRequest, CreateTopicsRequest, CreatePartitionsRequest,
-                           IncrementalAlterConfigsRequest, AlterPartitionRequest, AlterPartitionReassignmentsRequest,
-                           ListPartitionReassignmentsRequest, ElectLeadersRequest, EnvelopeRequest>;
+using ServedRequests = kafka_sim::RequestList<
+    ApiVersionsRequest, MetadataRequest, DescribeClusterRequest, DescribeAclsRequest, FetchRequest, ListOffsetsRequest,
+    OffsetForLeaderEpochRequest, DescribeConfigsRequest, InitProducerIdRequest, ListTransactionsRequest,
+    FindCoordinatorRequest, ListGroupsRequest, DescribeGroupsRequest, OffsetFetchRequest, OffsetCommitRequest,
+    OffsetDeleteRequest, BrokerRegistrationRequest, BrokerHeartbeatRequest, UnregisterBrokerRequest,
+    AllocateProducerIdsRequest, CreateTopicsRequest, CreatePartitionsRequest, IncrementalAlterConfigsRequest,
+    AlterPartitionRequest, AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest, ElectLeadersRequest,
+    EnvelopeRequest, WriteTxnMarkersRequest, DescribeProducersRequest>;
 
 }  // namespace
 
@@ -149,6 +153,41 @@ class ModelCluster::Node final : public kafka_sim::ModelBroker {
       response.producer_id = cluster_.TakeProducerId(id());
     else
       response.error_code = KafkaError::kCoordinatorLoadInProgress;
+  }
+
+  void Fill(const DescribeProducersRequest& request, DescribeProducersResponse& response) {
+    for (const auto& topic : request.topics) {
+      for (const int32_t index : topic.partition_indexes) {
+        ProducerStateTable table;
+        for (const ModelLog::Batch& batch : cluster_.LogOf(id(), {topic.name, index}).batches())
+          table.Apply(batch.view());
+        DescribeProducersPartition described;
+        described.partition_index = index;
+        for (const auto& [producer, state] : std::map(table.producers().begin(), table.producers().end()))
+          described.active_producers.push_back(
+              {producer, state.epoch, state.last_batch().value_or(ProducerBatch()).last_sequence, state.last_timestamp,
+               state.coordinator_epoch, state.transaction_first_offset.value_or(Offset{-1})});
+        response.topics.push_back({topic.name, {std::move(described)}});
+      }
+    }
+  }
+
+  void Fill(const WriteTxnMarkersRequest& request, WriteTxnMarkersResponse& response) {
+    for (const WritableTxnMarker& marker : request.markers) {
+      const BatchOptions options{.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch};
+      WrittenTxnMarker& written = response.markers.emplace_back();
+      for (const WritableTxnMarkerTopic& topic : marker.topics) {
+        for (const int32_t index : topic.partition_indexes) {
+          const PartitionState* const state = controller_.Find({topic.name, index});
+          const bool is_written =
+              state != nullptr && state->leader == id() &&
+              cluster_.Append({topic.name, index},
+                              BuildEndTransactionMarker(options, ControlType::kAbort, 0, SystemClock().WallTime()));
+          written.topics.push_back(
+              {topic.name, {{index, is_written ? KafkaError::kNone : KafkaError::kNotLeaderOrFollower}}});
+        }
+      }
+    }
   }
 
   // The model ends a transaction in all its partitions at once.

@@ -24,7 +24,8 @@ Workload::Workload(World& world, const LinkOptions& options, ModelCluster& sourc
     : world_(world), options_(options), source_(source), target_(target) {
   CreateTopic(source, {kOffsetsTopic, 1, 1, {}, {}});
   CreateTopic(target, {kOffsetsTopic, 1, static_cast<int16_t>(options.target.brokers), {}, {}});
-  for (const auto& [id, broker] : target.brokers()) target.TakeProducerId(id);  // so each has a block of low ids
+  for (const auto& [id, broker] : target.brokers())
+    target_producers_.push_back(target.TakeProducerId(id));  // so each has a block of low ids
   while (topics_ < options.source.topics) AddTopic();
   for (int64_t batches = world.random.Between(0, 30); batches > 0; --batches) Produce();
 }

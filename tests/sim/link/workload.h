@@ -30,6 +30,8 @@ class Workload {
   const std::map<std::string, size_t>& foreign_topics() const { return foreign_; }  // with their numbers of replicas
   uint64_t records() const { return records_; }
 
+  const std::vector<int64_t>& target_producers() const { return target_producers_; }  // from before the link
+
  private:
   void AddTopic();
   std::string PickTopic();
@@ -40,6 +42,7 @@ class Workload {
   const LinkOptions& options_;
   ModelCluster& source_;
   ModelCluster& target_;
+  std::vector<int64_t> target_producers_;
   std::map<TopicPartition, int32_t> sequences_;  // the next ones
   std::set<std::string> stopped_;
   std::map<std::string, size_t> foreign_;

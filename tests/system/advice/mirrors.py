@@ -29,6 +29,13 @@ def miss_tombstones(source, copy):
 
 
 class MirrorRows(FollowsAdvice, TwoLeadersTestCase):
+    def copy_keys_of_others(self, *flags):
+        """The checkpoint does not say which records the mirror has written, so it removes no key unasked."""
+        self.mirror(*flags)
+        (group,) = (name for name in self.target.groups() if name.startswith("slipstream-mirror-positions."))
+        offset, text = self.target.committed(group)["orders", 0]
+        self.target.commit(group, "orders", 0, offset, " ".join(word for word in text.split() if not word.startswith("0:0:own:")))
+
     def mirror_args(self, *extra):
         return super().mirror_args("--group", GROUP, *extra)
 

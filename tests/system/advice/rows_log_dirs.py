@@ -5,7 +5,7 @@ import re
 from tests.support.api_keys import FETCH
 from tests.support.log_files import read_log
 from tests.support.ports import free_port_range
-from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE
+from tests.support.program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE
 from tests.support.proxy import Proxy
 from tests.support.record_batches import records_in, values_in
 from tests.support.troubles import change_partitions
@@ -87,7 +87,7 @@ class Follow(LeaderRows):
     @follows("fetcher/client/tombstone_watch.cc: --accept-keys")
     def test_missed_tombstones(self):
         miss_tombstones(self.source, self.follow)
-        self.follow(*self.option(self.follow(), "--accept-keys"))
+        self.follow(*self.option(self.follow(expected=EXIT_DIVERGENCE), "--accept-keys"))
         self.assertNotIn("tombstones", self.follow().stderr)
         self.assertEqual(live_keys(records_in(read_log(self.copy / "orders-0"))), sorted([*LIVE, *DELETED, "filler"]))
 

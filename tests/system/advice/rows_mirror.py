@@ -298,9 +298,9 @@ class Tombstones(MirrorRows):
     KEEP = ("--topic-config", "min.compaction.lag.ms=86400000")  # so the target's log shows all that was written
 
     def fall_behind(self):
-        miss_tombstones(self.source, lambda: self.mirror(*self.KEEP))
+        miss_tombstones(self.source, lambda: self.copy_keys_of_others(*self.KEEP))
         self.source.commit(GROUP, "orders", 0, 2)
-        return self.mirror(*self.KEEP)
+        return self.mirror(*self.KEEP, expected=EXIT_DIVERGENCE)
 
     def assert_keys(self, flags, further):
         self.mirror(*self.KEEP, *flags)

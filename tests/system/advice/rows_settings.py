@@ -101,7 +101,7 @@ class Status(SettingRows):
         self.assert_runs(OLD + NEW, once=self.option(self.last_status("--on-gap"), "--on-gap"))
 
     def assert_keys(self, flag, further):
-        miss_tombstones(self.source, lambda: self.mirror(*self.KEEP))
+        miss_tombstones(self.source, lambda: self.copy_keys_of_others(*self.KEEP))
         self.source.commit(GROUP, "orders", 0, 2)
         self.mirror(*self.KEEP, *self.choice(self.last_status(flag, *self.KEEP), flag, "orders"))
         self.assertEqual(live_keys(self.target.read_records("orders", 0)), sorted([*LIVE, *further, "filler"]))

@@ -83,8 +83,9 @@ WITHOUT_ROW = {
         "tools/mirror/move/move_survey.cc: --describe, --entity-type, --list, --state",
         "tools/mirror/topics/new_copy_warnings.cc: --complete, slipstream verify",
         "tools/restore/planned_restore.cc: --dry-run",
-        "tools/verify/backup_source.cc: --records",
+        "tools/verify/backup_source.cc: --max-age, --records",
         "tools/verify/gate/stored_side.cc: --records",
+        "tools/verify/lag_limit.cc: --max-lag",
     ),
     "The text is part of a command for Kafka's tools, which need a JVM. tests/system/kafka/long_whole_move.py runs such commands in a move.": (
         "tools/mirror/move/acl_steps.cc: --allow, --deny, --operation, --resource-pattern-type",

@@ -37,7 +37,8 @@ def miss_a_tombstone(scene):
     scene.start()
 
 
-@row(4, follow=IN_DOUBT, mirror=IN_DOUBT, link=IN_DOUBT,
+@row(4, follow=IN_DOUBT, link=IN_DOUBT,
+     mirror=Cell("removes the key", says="repaired: removed 1 key ", status=HEALTHY | {"keys_in_doubt": 0}),
      backup=Cell("copies the partition again", says="tombstones|compact.*again", status=HEALTHY, has="acdeg"),
      verify=Cell("reports a difference", says="orders-0", exit=4, ends=True),
      consume=NotApplicable("it has no copy that could keep a deleted key"))
@@ -46,7 +47,7 @@ def tombstone_is_compacted_unread(scene):
 
 
 @slow
-@row(4, only("it keeps no mark", follow=ACCEPTED, mirror=ACCEPTED, link=ACCEPTED))
+@row(4, only("it keeps no mark, or removes the keys by itself", follow=ACCEPTED, link=ACCEPTED))
 def mark_stays_until_keys_are_accepted(scene):
     miss_a_tombstone(scene)
     scene.wait_for_copy("abcdeg")
@@ -104,7 +105,7 @@ def batches_are_built_for_each_fetch(scene):
     scene.start()
 
 
-@row(8, all_continue("abcdefg"), verify=replace(SAME_RECORDS, does="reports the copy as behind", says="behind"))
+@row(8, all_continue("abcdefg"), verify=replace(SAME_RECORDS, does="reports the copy as behind", says="behind", flags=["--records", "--max-lag", "2"]))
 def batch_overlaps_the_copy(scene):
     scene.copy(release="2.4")
     scene.source.serve(log("abc") + batch(3, "defg"))

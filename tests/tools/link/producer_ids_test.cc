@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "fetcher/reading/fetched_batches.h"
 #include "tools/link/promote/producer_reset.h"
 
 namespace slipstream {
@@ -65,6 +66,7 @@ TEST(ProducerReset, LeavesNothingThatANewProducerCouldMatch) {
       EXPECT_EQ(AppendProducerReset(4, source, Offset{5}, batches), Offset{coordinator_epoch > 0 ? 11 : 10});
       for (BatchWalker walker(batches); walker.Next();) table.Apply(walker.batch());
 
+      EXPECT_FALSE(ShowsRemovedRecords(batches, Offset{5})) << "a copy of this log would doubt its keys";
       const ProducerState& reset = *table.Find(4);
       EXPECT_TRUE(IsResetProducer(reset));
       for (const ProducerBatch& batch : reset.batches) EXPECT_GT(batch.last_sequence, 2'000'000'000);

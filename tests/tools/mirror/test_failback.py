@@ -184,7 +184,7 @@ class FailbackTest(TwoLeadersTestCase):
 
     def test_an_abort_marker_alone_shows_the_copy(self):
         self.fail_over([row(7, 0), row(7, 1), marker(7, COMMIT)], [None, None, aborted_by_promote(7), plain("after")])
-        self.assertIn("2 records written", self.replay(self.mirror("--start-at", "common-end")).stdout)
+        self.assertIn("2 records written", self.replay(self.mirror("--start-at", "common-end", "--accept-keys", "orders")).stdout)
 
     def test_logs_without_a_common_batch_are_judged_by_the_links_note(self):
         """The copy was empty at the failover, or the clusters have removed the common records since. Records in doubt are kept apart."""
@@ -203,7 +203,7 @@ class FailbackTest(TwoLeadersTestCase):
         for number, (_, _, old_start, new_start, _, _) in enumerate(cases):
             self.target.delete_records("orders", number, old_start)
             self.source.delete_records("parted", number, new_start)
-        flags = ("--exclude", "orders", "--rename", "parted=orders", "--on-gap", "continue", *EACH_PARTITION)
+        flags = ("--exclude", "orders", "--rename", "parted=orders", "--on-gap", "continue", "--accept-keys", "parted", *EACH_PARTITION)
         self.assertNotIn("never copied", self.mirror(*flags, expected=EXIT_RUNTIME).stderr, "no link has noted an origin")
         self.source.commit("slipstream-mirror-settings", "parted", 0, 0, f"own retention.ms=-1\norigin {cluster_id(self.target)} orders 1\n")
         refused = self.mirror(*flags, expected=EXIT_RUNTIME).stderr

@@ -77,11 +77,12 @@ class RepairKeysTest(TwoLeadersTestCase):
     def test_follow_fails_until_its_keys_are_accepted(self):
         self.miss_tombstones()
         follow = "follow", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--log-dir", self.work / "keys", "--until", "caught-up"
-        self.check(EXIT_DONE, *follow)
+        for _ in range(2):  # the first copy takes longer than delete.retention.ms too
+            self.check(EXIT_DONE, *follow, *ACCEPT)
         self.delete_unseen(KEPT[1:3])
         for _ in range(2):
             self.assertIn("missed tombstones", self.check(EXIT_DIVERGENCE, *follow).stderr)
-        self.check(EXIT_DONE, *follow, "--accept-keys", "orders")
+        self.check(EXIT_DONE, *follow, *ACCEPT)
         self.check(EXIT_DONE, *follow)
 
     def test_deleted_keys_are_listed_and_removed(self):

@@ -141,13 +141,13 @@ class FilesTest(SelectionTestCase):
 
     def test_a_default_says_what_it_leaves_out(self):
         self.source.create("db.replica")
-        self.source.commit("connect-sink", "orders", 0, 4)
+        self.source.commit("console-consumer-7", "orders", 0, 4)
         for command in ("doctor",), ("mirror", *GOAL):
             output = self.check(EXIT_DONE, *command, *self.file()).output
-            self.assertRegex(output, "default of groups.exclude .* connect-sink")
+            self.assertRegex(output, "default of groups.exclude .* console-consumer-7")
             self.assertRegex(output, "default of topics.exclude .* db.replica")
-            chosen = self.file("groups.exclude=connect-.*", "topics.exclude=db.*")
+            chosen = self.file("groups.exclude=console-.*", "topics.exclude=db.*")
             self.assertNotRegex(self.check(EXIT_DONE, *command, *chosen).output, r"default of \w+\.exclude")
         run = self.check(EXIT_DIVERGENCE, "verify", "--complete", "--source", self.address, "--target", self.target.proxy.address,
                          "--topic", "orders", "--topic-prefix", "a.")
-        self.assertRegex(run.stdout, r"(?ms)^short .*connect-sink.*groups\.exclude")
+        self.assertRegex(run.stdout, r"(?ms)^short .*console-consumer-7.*groups\.exclude")

@@ -38,10 +38,10 @@ class VerifyKeysTest(TwoLeadersTestCase):
         self.write(self.source, *(f"user{number}:old" for number in range(8)))
         self.mirror("--rename", "orders=copy")
         self.write(self.source, "user7:new", *(f"user{number}:null" for number in range(5)))
-        self.assertIn("by 6 offsets", self.verify("--rename", "orders=copy").stdout)
+        self.assertIn("by 6 offsets", self.verify("--rename", "orders=copy", "--max-lag", "6").stdout)
         self.verify("--rename", "orders=copy", "--max-lag", "5", expected=EXIT_DIVERGENCE)
         self.clean_until_gone(13)  # the last tombstone
-        self.mirror("--rename", "orders=copy")
+        self.mirror("--rename", "orders=copy", "--accept-keys", "orders")
         run = self.verify("--rename", "orders=copy", expected=EXIT_DIVERGENCE)
         self.assertIn("orders-0: keys: B has 5 keys ('user0', 'user1', 'user2', ...) that A lacks", run.stderr)
         self.assertIn("mirror --repair-keys orders", run.stderr)

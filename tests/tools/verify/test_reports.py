@@ -60,17 +60,17 @@ class OneLineTest(ReportTestCase):
         self.assertEqual((step["topics"], len(step["commands"])), (topics, 30))
 
     def test_only_a_default_of_the_file_makes_a_group_a_step(self):
-        for group in "billing", "connect-sink":
+        for group in "billing", "console-consumer-7":
             self.source.commit(group, "orders", 0, 4)
-        for lines, groups in (((), ["billing", "connect-sink"]), (("groups=.*",), ["billing", "connect-sink"]),
+        for lines, groups in (((), ["billing", "console-consumer-7"]), (("groups=.*",), ["console-consumer-7"]),
                               (("sync.group.offsets.enabled=false",), None),
-                              (("sync.group.offsets.enabled=true",), ["connect-sink"]),
-                              (("sync.group.offsets.enabled=true", "groups.exclude=connect-.*"), None)):
+                              (("sync.group.offsets.enabled=true",), ["console-consumer-7"]),
+                              (("sync.group.offsets.enabled=true", "groups.exclude=console-.*"), None)):
             with self.subTest(lines=lines):
                 config = self.mirror_file("topics=orders", *lines)
                 self.check(EXIT_DONE, "mirror", *config, "--until", "caught-up")
                 self.assertEqual(self.report(EXIT_DONE, *config)[1].get("groups-left-out", {}).get("groups"), groups)
-                [line] = [line for line in self.screen(EXIT_DONE, "verify", "--complete", *config).splitlines() if "connect-sink" in line]
+                [line] = [line for line in self.screen(EXIT_DONE, "verify", "--complete", *config).splitlines() if "console-consumer-7" in line]
                 self.assertRegex(line, "^to do" if groups else "^accepted")
 
 

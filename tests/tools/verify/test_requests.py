@@ -50,7 +50,7 @@ class VerifyRequestsTest(ProgramTestCase):
         for flags in ((), ("--records",)):
             with self.subTest(flags):
                 requests.clear()
-                lines = self.verify(DIFFERENT, source, copy, *flags)
+                lines = self.verify(DIFFERENT, source, copy, "--max-lag", "1", *flags)
                 self.assertEqual([(line["type"], line["partition"]) for line in lines[:-1]],
                                  [("difference" if index in (7, 250) else "behind", f"orders-{index}")
                                   for index in range(300) if index % 2 or index == 250])

@@ -49,13 +49,13 @@ class ServiceFilesTest(TwoLeadersTestCase):
 
     def test_verify_judges_what_the_file_selects(self):
         self.source.create("orders-test")
-        for group in "billing", "connect-sink":
+        for group in "billing", "console-consumer-7":
             self.source.commit(group, "orders", 0, 4)
         config = self.mirrored("sync.group.offsets.enabled=true", "topics.exclude=.*-test")
 
         self.assertEqual(self.items(EXIT_DONE, *config, "--records"), {
-            "topic:orders-test": ("excused", "topics.exclude"), "group:connect-sink": ("excused", "left out by the default of groups.exclude")})
-        self.assertEqual(self.items(EXIT_DIVERGENCE, *config, "--group", "connect-.*")["group:connect-sink"][0], "short")
+            "topic:orders-test": ("excused", "topics.exclude"), "group:console-consumer-7": ("excused", "left out by the default of groups.exclude")})
+        self.assertEqual(self.items(EXIT_DIVERGENCE, *config, "--group", "console-.*")["group:console-consumer-7"][0], "short")
         self.assertIn("identical", self.check(EXIT_DONE, "verify", "--records", *config).stdout)
 
         self.source.create("orders-new")

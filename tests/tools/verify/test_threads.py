@@ -25,7 +25,7 @@ class VerifyThreadsTest(TwoLeadersTestCase):
 
     def report(self, *flags):
         run = self.check(EXIT_DIVERGENCE, "verify", "--records", f"kafka://{self.source.address}/.*", f"kafka://{self.target.address}/.*",
-                         "--format", "json", *flags)
+                         "--format", "json", "--max-lag", 1_000_000, *flags)
         lines = [{key: value for key, value in json.loads(line).items() if key not in ("time", "seconds")} for line in run.stdout.splitlines()]
         return lines, run.stderr
 

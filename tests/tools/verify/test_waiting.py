@@ -68,7 +68,7 @@ class WaitingTest(TwoLeadersTestCase):
                 self.start("backup", "--bootstrap-server", self.source.proxy.address, "--to", backup, "--interval", "1s")]
         for job in jobs:
             self.addCleanup(job.kill)
-            job.wait_for_output("4/4 partitions caught up")
+            job.wait_for_output("4/4 partitions caught up|newest restore point 2")
         is_over = threading.Event()
 
         def load():

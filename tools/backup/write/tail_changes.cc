@@ -39,7 +39,7 @@ absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batch
     if (!checked.ok() && last) checked = absl::DataLossError(checked.message());
     if (tail.epochs.empty() || tail.epochs.back().epoch != batch.partition_leader_epoch())
       tail.epochs.push_back({batch.partition_leader_epoch(), batch.base_offset()});
-    appended.shows_compaction |= LacksOffsets(batch, end);
+    appended.shows_compaction |= ShowsRemovedRecords(batch, end);
     if (!batch.is_control()) appended.records += static_cast<uint64_t>(std::max(batch.record_count(), 0));
     last = batch;
   }

@@ -199,6 +199,8 @@ absl::Status CutOver::Begin() {
 asio::awaitable<absl::Status> CutOver::GiveAway() {
   // While a partition's followers are down, only these logs have the markers of the aborted transactions.
   SLIP_CO_RETURN_IF_ERROR(co_await SyncLogs(/*must_succeed=*/false));
+  const std::function<asio::awaitable<absl::Status>()> fence = [this] { return FenceSharedIds(); };
+  SLIP_CO_RETURN_IF_ERROR(co_await Persist(fence));
   tell_("the link's records are replicated: the target's own brokers have them too");
   link_.GiveCopiesAway(chosen_);
   SLIP_CO_RETURN_IF_ERROR(

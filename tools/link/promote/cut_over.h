@@ -145,7 +145,10 @@ class CutOver {
   // Returns the source's producers, in the chosen copies, whose ids a producer of the target may have too.
   std::map<TopicPartition, std::vector<int64_t>> FindSharedIds() const;
   asio::awaitable<absl::Status> ResetSharedIds();  // see producer_reset.h
-  TimePoint LastArrival() const;                   // when the source last got a record in a topic that has to be silent
+  // After a restart, another broker may lead a topic of `promote --topic` that lacks the resets. Raises the epochs
+  // there, as LostLink does.
+  asio::awaitable<absl::Status> FenceSharedIds();
+  TimePoint LastArrival() const;  // when the source last got a record in a topic that has to be silent
   // Waits until no record has come for some seconds, and fails if they keep coming.
   asio::awaitable<absl::Status> WaitForSilence();
   // Returns an error that names the producers whose records have come since this began.

@@ -38,6 +38,34 @@ std::string DescribeOpen(const std::vector<OpenInCopy>& open, const Transactions
   return absl::StrCat("a transaction is still open at the source: ", NameSomeProducers(producers));
 }
 
+// Producers with later records are the target's own. `target` and `ids` outlive the call.
+asio::awaitable<absl::Status> FenceProducersBefore(Admin& target, BrokerId leader, TopicPartition partition,
+                                                   Timestamp time, const TargetProducerIds& ids) {
+  const auto refusal = [&partition](KafkaError error) {
+    return absl::UnavailableError(absl::StrCat(partition.ToString(), ": the target responds ", KafkaErrorName(error)));
+  };
+  if (leader < BrokerId{0}) co_return refusal(KafkaError::kLeaderNotAvailable);
+  const std::vector<TopicPartition> asked = {partition};
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target.DescribeProducers(leader, asked));
+  if (topics.empty() || topics.front().partitions.empty()) co_return refusal(KafkaError::kUnknownTopicOrPartition);
+  const DescribeProducersPartition& described = topics.front().partitions.front();
+  if (described.error_code != KafkaError::kNone) co_return refusal(described.error_code);
+
+  for (const DescribedProducer& producer : described.active_producers) {
+    const bool has_batches = producer.last_sequence >= 0 && producer.last_sequence != kSequenceOfReset;
+    const bool is_of_source = producer.last_timestamp <= time && producer.current_txn_start_offset < Offset{0};
+    if (!has_batches || !is_of_source || !ids.MayBeGivenOut(producer.producer_id) ||
+        producer.producer_epoch >= INT16_MAX)
+      continue;
+    const ProducerStamp fenced{producer.producer_id, static_cast<int16_t>(producer.producer_epoch + 1)};
+    SLIP_CO_ASSIGN_OR_RETURN(
+        const KafkaError error,
+        co_await target.AbortTransaction(leader, partition, fenced, std::max(producer.coordinator_epoch, 0)));
+    if (error != KafkaError::kNone) co_return refusal(error);
+  }
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 int64_t CutOver::HighestProducerId() const {
@@ -117,6 +145,22 @@ asio::awaitable<absl::Status> CutOver::ResetSharedIds() {
   }
   tell_(absl::StrCat("ended ", Counted(shared.size(), "partition", "partitions"),
                      " with empty batches, since producers at the target may have the ids of the source's producers"));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::FenceSharedIds() {
+  std::vector<std::pair<TopicPartition, Timestamp>> led_elsewhere;  // with the time of the cut-over
+  for (const auto& [name, topic] : parts_.linked.promoted()) {
+    const Timestamp at{std::chrono::milliseconds(topic.at.time_since_epoch()).count()};
+    for (TopicPartition partition{name, 0}; partition.partition < std::ssize(topic.ends); ++partition.partition)
+      if (handed_.Has(name) && link_.Led(partition) == nullptr) led_elsewhere.emplace_back(partition, at);
+  }
+
+  const ClusterMetadata others{.brokers = parts_.member.OtherBrokers()};
+  Admin target(tasks_, parts_.member.config().replicas.client, others, "target");
+  for (const auto& [partition, at] : led_elsewhere)
+    if (const AssignedPartition* const assigned = parts_.member.image().Find(partition))
+      SLIP_CO_RETURN_IF_ERROR(co_await FenceProducersBefore(target, assigned->leader, partition, at, producer_ids_));
   co_return absl::OkStatus();
 }
 

@@ -1,6 +1,5 @@
 #include "tools/link/promote/producer_reset.h"
 
-#include <limits>
 #include <utility>
 
 #include "log/base/check.h"
@@ -9,14 +8,13 @@
 namespace slipstream {
 namespace {
 
-constexpr int32_t kHighestSequence = std::numeric_limits<int32_t>::max();
 constexpr int32_t kResetBatches = ProducerState::kBatchesMax;
 
 }  // namespace
 
 bool IsResetProducer(const ProducerState& producer) {
   return producer.epoch == 0 && producer.coordinator_epoch <= 0 && producer.batch_count == kResetBatches &&
-         producer.last_batch()->last_sequence == kHighestSequence;
+         producer.last_batch()->last_sequence == kSequenceOfReset;
 }
 
 Offset AppendProducerReset(int64_t id, const ProducerState& producer, Offset offset, std::vector<std::byte>& batches) {
@@ -33,7 +31,7 @@ Offset AppendProducerReset(int64_t id, const ProducerState& producer, Offset off
 
   // They have no timestamp, so the brokers drop the producer at their next check, and retention is not delayed.
   for (int32_t left = kResetBatches - 1; left >= 0; --left) {
-    options.base_sequence = kHighestSequence - left;
+    options.base_sequence = kSequenceOfReset - left;
     RecordBatchWriter writer(options);
     writer.SkipTo(1);
     append(std::move(writer).Finish().value());

@@ -17,6 +17,8 @@
 
 namespace slipstream {
 
+inline constexpr int32_t kSequenceOfReset = INT32_MAX;  // of its last batch
+
 // Returns true if a producer of the target with this id can write as if the log did not know the id.
 bool IsResetProducer(const ProducerState& producer);
 

@@ -116,7 +116,7 @@ void RecordPath::Queue(LinkedPartition& partition, ByteSpan batches, const std::
   BatchWalker walker(batches);
   while (walker.Next()) {
     const RecordBatchView batch = walker.batch();
-    received.has_holes = received.has_holes || LacksOffsets(batch, received.next_offset);
+    received.has_holes = received.has_holes || ShowsRemovedRecords(batch, received.next_offset);
     received.next_offset = batch.next_offset();
     received.records += static_cast<uint64_t>(batch.record_count());
     received.last_timestamp = batch.max_timestamp();

@@ -50,7 +50,7 @@ bool TakeSample(ByteSpan records, Offset from, SurveyedPartition& partition) {
     const RecordBatchView batch = walker.batch();
     NoteSampledSize(batch.bytes(), sample);
     sample.has_transactions = sample.has_transactions || batch.is_transactional();
-    sample.has_holes = sample.has_holes || LacksOffsets(batch, next);
+    sample.has_holes = sample.has_holes || ShowsRemovedRecords(batch, next);
     sample.bytes += std::ssize(batch.bytes());
     sample.offsets += batch.next_offset() - std::min(next, batch.base_offset());
     next = batch.next_offset();

@@ -38,7 +38,7 @@ absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, 
     const RecordBatchView batch = walker.batch();
     const bool is_aborted = aborted.Contains(batch);
     if (batch.next_offset() <= fetch_offset) continue;
-    response.has_holes = response.has_holes || LacksOffsets(batch, response.next_offset);
+    response.has_holes = response.has_holes || ShowsRemovedRecords(batch, response.next_offset);
     response.next_offset = batch.next_offset();
     response.last_epoch = batch.partition_leader_epoch();
     SLIP_RETURN_IF_ERROR(CheckCrc(batch));
