@@ -46,7 +46,7 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
     {Cause::kMorePartitions, "more-partitions", Verdict::kShort, "the copy has more partitions, so keys would move",
      "copy into a topic with as many partitions as the source"},
     {Cause::kFewerReplicas, "fewer-replicas", Verdict::kShort, "the copy has fewer replicas than were asked for",
-     "add some with kafka-reassign-partitions"},
+     "add some with kafka-reassign-partitions, or raise min.insync.replicas again"},
     {Cause::kKeepsLess, "keeps-less", Verdict::kShort, "a setting of the copy deletes records too early",
      "change the setting at the target, and run verify --records, since records may be gone already"},
     {Cause::kSettingIgnored, "setting-ignored", Verdict::kShort, "the copy ignores a setting that keeps records longer",

@@ -70,6 +70,7 @@ struct TopicOrder {
   bool is_handed_over = false;
   Uuid source_id, copy_id;  // zero: any
   int16_t replicas = 0;     // that the job has created it with; 0: any
+  int64_t min_isr = 0;      // likewise
   std::map<int32_t, ExpectedCopy> notes;
   std::optional<std::set<int32_t>> share;         // the partitions to judge; nullopt: all
   std::map<int32_t, UncopiedPartition> uncopied;  // partition 0 also speaks for a missing topic

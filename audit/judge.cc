@@ -1,6 +1,7 @@
 #include "audit/judge.h"
 
 #include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -255,6 +256,9 @@ Judgement JudgeSettings(const TopicFacts& topic) {
   for (const auto& [name, wanted] : topic.protecting)
     if (const auto found = has.find(name); found != has.end() && found->second != wanted)
       return {Cause::kUnprotected, differs(name, found->second, wanted)};
+  if (const auto found = has.find("min.insync.replicas"); found != has.end())
+    if (int64_t min_isr = 0; absl::SimpleAtoi(found->second, &min_isr) && min_isr < topic.min_isr)
+      return {Cause::kFewerReplicas, differs(found->first, found->second, absl::StrCat(topic.min_isr))};
   if (!topic.asked.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.asked.status());
   if (!topic.source_settings_read.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.source_settings_read);
   const auto policy = has.find(std::string(kCleanupPolicy));

@@ -88,6 +88,8 @@ std::vector<JudgedCase> JudgedCases() {
       {kTopicReplaced, all, [](auto& p) { p.topic.copy->id = TopicIdOf('x'), p.all.groups.clear(); }},
       {kTopicReplaced, all, [](auto& p) { p.topic.source->id = TopicIdOf('x'), p.all.groups.clear(); }},
       {kAgrees, none, [](auto& p) { p.topic.source->id = Uuid(); }},
+      {kFewerReplicas, all,
+       [](auto& p) { p.topic.min_isr = 2, (*p.topic.copy_settings)["min.insync.replicas"] = "1"; }},
       {kFewerReplicas, all, [](auto& p) { p.topic.copy->replicas = 1; }},
       {kMorePartitions, {kRestore, kComplete}, [](auto& p) { p.topic.copy->partitions[1] = LogEnds{}; }},
       {kPartitionMissing, all, [](auto& p) { p.topic.source->partitions[1] = p.source; }},

@@ -260,6 +260,7 @@ asio::awaitable<absl::Status> TopicPreparer::GiveSettings(JudgedTopics& topics, 
   for (auto& [to, topic] : known) {
     const bool is_just_created = !has_settings_.contains(to) && topics_.HasCreated(to);
     topic.given = is_just_created ? topics_.FirstSettingsOf(to) : origins_.GivenSettings(to);
+    if (is_just_created) origins_.NoteCreated(to, topics_.RedundancyOf(to));
   }
   const std::set<std::string> originals = co_await FindPossibleOriginals(with_records);
   for (const std::string& topic : originals) known.at(topic).may_be_original = true;

@@ -2,7 +2,7 @@
 
 import re
 
-from tests.support.program_runs import EXIT_DONE, LONG_SESSIONS
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, LONG_SESSIONS
 from tests.support.two_leaders import TwoLeadersTestCase
 
 
@@ -51,3 +51,7 @@ class WeakerCopiesTest(TwoLeadersTestCase):
         report = self.check(EXIT_DONE, "verify", "--complete", "--source", east.address, "--target", west.address, "--topic", "orders")
         self.assertNotIn("to do", report.stdout)
         self.assertEqual(len(list(self.work.glob("**/west*/orders-0"))), 2)
+
+        west.client.set("orders", "min.insync.replicas", 1)
+        report = self.check(EXIT_DIVERGENCE, "verify", "--complete", "--source", east.address, "--target", west.address, "--topic", "orders")
+        self.assertIn("min.insync.replicas=1 instead of 2", report.stdout)

@@ -18,7 +18,7 @@ namespace {
 
 // Earlier releases skip a field that they do not know, if it has no space.
 constexpr char kEnded[] = "ended", kStopped[] = "stopped", kCopyOf[] = "topic", kExpiredBefore[] = "expired",
-               kTrimmedTo[] = "trimmed", kNotedLogin[] = "login";
+               kTrimmedTo[] = "trimmed", kNotedLogin[] = "login", kCreatedWith[] = "created";
 
 void ParseNoteField(absl::string_view key, absl::string_view value, TopicNote& note) {
   const bool has_pair = value.find('@') != absl::string_view::npos;
@@ -33,6 +33,10 @@ void ParseNoteField(absl::string_view key, absl::string_view value, TopicNote& n
     note.copy_of.emplace(pair.second, pair.first);
   } else if (key == kNotedLogin && has_pair) {
     note.logins.emplace(pair.second, pair.first);
+  } else if (key == kCreatedWith) {
+    if (Redundancy created;
+        absl::SimpleAtoi(pair.first, &created.replicas) && absl::SimpleAtoi(pair.second, &created.min_isr))
+      note.created = created;
   } else if (key == kStopped) {
     if (int64_t seconds = 0; absl::SimpleAtoi(value, &seconds))
       note.stopped = std::chrono::sys_seconds(std::chrono::seconds(seconds));
@@ -51,6 +55,7 @@ void MergeTopicNote(TopicNote from, TopicNote& into) {
   into.ended.merge(from.ended);
   into.copy_of.merge(from.copy_of);
   into.logins.merge(from.logins);
+  if (from.created.replicas > 0) into.created = from.created;
   into.stopped = std::max(into.stopped, from.stopped);
 }
 
@@ -89,6 +94,8 @@ std::string PrintNote(const TopicNote& note) {
   if (former.expired_before > 0) absl::StrAppend(&text, ",", kExpiredBefore, "=", former.expired_before);
   if (former.bytes_until > 0) absl::StrAppend(&text, ",", kTrimmedTo, "=", former.bytes, "@", former.bytes_until);
   for (const auto& [cluster, mark] : note.logins) absl::StrAppend(&text, ",", kNotedLogin, "=", mark, "@", cluster);
+  if (note.created.replicas > 0)
+    absl::StrAppend(&text, ",", kCreatedWith, "=", note.created.replicas, "@", note.created.min_isr);
   return text;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "tools/copies/copied_settings.h"
+#include "tools/copies/copy_replicas.h"
 #include "tools/copies/notes/note_store.h"
 #include "tools/copies/topic_renaming.h"
 
@@ -28,6 +29,7 @@ struct TopicNote {
   std::map<std::string, std::string> copy_of = {};  // the topic's name in each cluster that a mirror copies it from
   FormerRetention former = {};  // of values that `given` had: "expired=TIME,trimmed=BYTES@TIME", in ms
   std::map<std::string, std::string> logins = {};  // "login=MARK@ID": that mirror's LoginMark there
+  Redundancy created = {};  // "created=REPLICAS@MIN-ISR": what a mirror has asked for when it created the topic
 };
 
 std::string PrintNote(const TopicNote& note);

@@ -218,6 +218,7 @@ class CheckpointedCopy final : public AuditedCopy {
         topic.excuse = "another user has copied it, and the source denies this user access to it";
       if (topic.excuse.empty()) copies_[name] = topic.copy_name;
       TakeCheckpoints(topic);
+      TakeRedundancy(topic);
       facts_.topics.push_back(std::move(topic));
     }
     both.Spawn(StoreResult(ReadSourceLimits(source_admin_, facts_), limits_));
@@ -226,6 +227,17 @@ class CheckpointedCopy final : public AuditedCopy {
     AddGroups(groups_, config_, facts_);
     co_return lacks_notes || !groups_.FindRetriableError().ok() ||
         std::ranges::any_of(limits_, [](const auto& topic) { return IsRetriable(topic.second.status()); });
+  }
+
+  // What the user has chosen since wins.
+  void TakeRedundancy(TopicFacts& topic) const {
+    const auto noted = origins_.find(topic.copy_name);
+    if (noted == origins_.end() || !noted->second.origins.contains(source_.metadata().cluster_id)) return;
+    const Redundancy& created = noted->second.created;
+    const int64_t chosen = config_.replication_factor > 0 ? config_.replication_factor : created.replicas;
+    if (const int64_t replicas = std::min(created.replicas, chosen); replicas > 1)
+      topic.replicas = static_cast<int16_t>(replicas);
+    if (!config_.setting_rules.of_target.contains(kMinIsrSetting)) topic.min_isr = created.min_isr;
   }
 
   void TakeCheckpoints(TopicFacts& topic) const {

@@ -209,7 +209,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     const bool is_stored = stored != stored_.end() && stored->second.given == note.given &&
                            stored->second.former == note.former && stored->second.stopped == note.stopped &&
                            HaveSameClusters(stored->second.origins, note.origins);
-    if (all_are_due || !is_stored || newly_given_.contains(to)) changed.push_back(to);
+    if (all_are_due || !is_stored || newly_given_.contains(to) || newly_created_.contains(to)) changed.push_back(to);
   }
   if (changed.empty()) co_return absl::OkStatus();
 
@@ -220,6 +220,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     TopicNote& merged = at_target[topic];
     MergeOrigins(wanted[topic].origins, merged.origins);
     merged.stopped = wanted[topic].stopped;
+    if (newly_created_.contains(topic)) merged.created = newly_created_.at(topic);
     merged.former = Combine(merged.former, wanted[topic].former);
     merged.copy_of[source_.cluster_id] = wanted[topic].copy_of[source_.cluster_id];
     merged.logins[source_.cluster_id] = LoginMark(config_.source.client.security);
@@ -246,7 +247,10 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   at_target_ = std::move(at_target);
   knows_target_ = true;
   stored_ = std::move(wanted);
-  for (const std::string& topic : changed) newly_given_.erase(topic);
+  for (const std::string& topic : changed) {
+    newly_given_.erase(topic);
+    newly_created_.erase(topic);
+  }
   if (all_are_due) store_at_ = now + kStoreInterval;
   co_return absl::OkStatus();
 }

@@ -72,6 +72,9 @@ class TopicOrigins {
   }
   // For the next Store. Also notes what the topic may have deleted by the limits that this raises.
   void NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given);
+  void NoteCreated(const std::string& topic_at_target, Redundancy redundancy) {
+    newly_created_[topic_at_target] = redundancy;
+  }
   FormerRetention FormerRetentionOf(const std::string& topic_at_target) const { return NoteOf(topic_at_target).former; }
 
   // Stores the origins of the target's topics, for mirrors that copy from there; the first time it waits up to 10
@@ -117,7 +120,8 @@ class TopicOrigins {
   std::map<std::string, Sign> signs_;  // by the source's topics
   NotesByTopic stored_;                // by the target's topics
   std::set<std::string> newly_given_;  // topics whose given settings this run has changed, and not stored yet
-  std::chrono::steady_clock::time_point store_at_;  // next, if nothing changes
+  std::map<std::string, Redundancy> newly_created_;  // likewise
+  std::chrono::steady_clock::time_point store_at_;   // next, if nothing changes
   bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;
   bool is_target_unavailable_ = false, reported_ = false, changes_nothing_ = false;
   bool may_have_opposite_ = true;

@@ -172,9 +172,12 @@ asio::awaitable<absl::StatusOr<std::vector<CreatableTopic>>> TopicSync::FitToPol
 }
 
 void TopicSync::OnCreated(const CreatableTopic& topic) {
-  CopiedSettings& given = created_[topic.name];
-  for (const auto& setting : topic.configs)
-    if (DecidesAboutDeletion(setting.name)) given[setting.name] = setting.value;
+  Created& created = created_[topic.name] = {.settings = {}, .redundancy = {.replicas = topic.replication_factor}};
+  for (const auto& setting : topic.configs) {
+    if (DecidesAboutDeletion(setting.name)) created.settings[setting.name] = setting.value;
+    if (int64_t min_isr = 0; setting.name == kMinIsrSetting && absl::SimpleAtoi(setting.value.value_or(""), &min_isr))
+      created.redundancy.min_isr = min_isr;
+  }
   notice_({.text = absl::StrCat("created topic ", topic.name, " at the target")});
 }
 

@@ -37,8 +37,11 @@ class TopicSync {
   bool HasCreated(const std::string& topic_at_target) const { return created_.contains(topic_at_target); }
   // Returns the deletion settings that it was created with. REQUIRES: HasCreated.
   const CopiedSettings& FirstSettingsOf(const std::string& topic_at_target) const {
-    return created_.at(topic_at_target);
+    return created_.at(topic_at_target).settings;
   }
+  Redundancy RedundancyOf(const std::string& topic_at_target) const {
+    return created_.at(topic_at_target).redundancy;
+  }                                                                                     // likewise
   void Forget(const std::string& topic_at_target) { created_.erase(topic_at_target); }  // it was deleted there
   // Adds the partitions that the target's topics lack. Returns as Create.
   asio::awaitable<absl::StatusOr<bool>> AddPartitions(const MirroredTopics& topics);
@@ -46,6 +49,10 @@ class TopicSync {
   absl::Status RefusalOf(const std::string& topic_at_target) const;
 
  private:
+  struct Created {
+    CopiedSettings settings;
+    Redundancy redundancy;
+  };
   using ReplicaCounts = std::map<std::string, int16_t>;  // by topic
 
   asio::awaitable<absl::StatusOr<bool>> CreateMissing(std::vector<std::string> missing, const MirroredTopics& topics);
@@ -71,7 +78,7 @@ class TopicSync {
   Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   TopicEnsurer ensurer_{target_};
-  std::map<std::string, CopiedSettings> created_;              // topics of the target
+  std::map<std::string, Created> created_;                     // topics of the target
   std::optional<DescribedSettings> defaults_while_throttled_;  // of new topics at the target
   // What was reported, by the target's names.
   std::map<std::string, absl::Status> refused_;

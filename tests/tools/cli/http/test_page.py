@@ -228,6 +228,16 @@ class PageTest(ProgramTestCase):
         self.assertIn("orders-0\tawaiting_leader", text)
         self.assertIn("billing awaiting_leader", text)
 
+    def test_a_cause_stands_once_and_its_command_in_a_block(self):
+        command = "kafka-consumer-groups --bootstrap-server west:9092 --delete-offsets --group '<b>a, run kafka-b' --topic orders"
+        reason = f"it is ahead at the target; unless its consumers have moved there, run {command}"
+        problem = {"verdict": "warning", "name": "group-ahead", "cause": "A group is ahead.", "remedy": "Delete its offsets.", "reason": reason,
+                   "partitions": 0, "groups": 1, "names": ["a"]}
+        status = {"groups": [AHEAD[0] | {"reason": reason}], "audits": [AUDIT_OF_AHEAD], "health": {"verdict": "warning", "since": SINCE, "problems": [problem]}}
+        self.assertEqual(self.shown_for(status, "[...document.querySelectorAll('pre')].map(block => block.textContent)"), [command])
+        text = self.shown_for(status, "document.body.innerText")
+        self.assertEqual((text.count("elete its offsets."), text.count("delete their offsets"), text.count("--delete-offsets")), (1, 0, 1))
+
     def test_groups_that_are_ahead_are_in_view_and_come_first(self):
         text = self.shown_for({"groups": HEALTHY["groups"] + AHEAD, "audits": [AUDIT_OF_AHEAD]}, "document.body.innerText")
         self.assertIn("16 consumer groups, 15 with a problem\ngroup-0 ahead\n", text)
