@@ -40,6 +40,8 @@ enum class Cause : uint8_t {
   kTopicReplaced,
   kMorePartitions,
   kFewerReplicas,
+  kSavedRecords,
+  kExpiredUncopied,
   kKeepsLess,
   kSettingIgnored,
   kUnprotected,

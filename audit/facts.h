@@ -72,6 +72,10 @@ struct TopicOrder {
   int16_t replicas = 0;     // that the job has created it with; 0: any
   int64_t min_isr = 0;      // likewise
   std::map<int32_t, ExpectedCopy> notes;
+  // After a failback, offsets of the copy whose records never reached the source: where those begin that are saved and
+  // not written again, and those that had expired.
+  std::map<int32_t, Offset> saved_from;
+  std::map<int32_t, OffsetRange> expired;
   std::optional<std::set<int32_t>> share;         // the partitions to judge; nullopt: all
   std::map<int32_t, UncopiedPartition> uncopied;  // partition 0 also speaks for a missing topic
   std::set<int32_t> beyond_goal;    // the source got all their records after the run had looked for the last time

@@ -159,6 +159,13 @@ Judgement JudgeEnd(const TopicFacts& topic, const PartitionToJudge& partition, P
 // or deleted keys live on.
 Judgement JudgeHistory(const TopicFacts& topic, const PartitionToJudge& partition) {
   const ExpectedCopy& note = partition.note;
+  if (const auto found = topic.saved_from.find(partition.index); found != topic.saved_from.end())
+    return {Cause::kSavedRecords, absl::StrCat("from offset ", found->second.value, " of the copy on")};
+  if (const auto found = topic.expired.find(partition.index); found != topic.expired.end()) {
+    const auto [from, to] = found->second;
+    return {Cause::kExpiredUncopied, absl::StrCat("offsets ", from.value, " to ", to.value - 1, " of the copy"),
+            to - from};
+  }
   if (note.replaced > 0) return {Cause::kEndLost, "other producers have written at their offsets", note.replaced};
   if (const auto found = topic.epoch_ends.find(partition.index); found != topic.epoch_ends.end() && note.last_epoch) {
     const absl::StatusOr<EpochEndOffset>& now = found->second;

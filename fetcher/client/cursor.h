@@ -60,8 +60,6 @@ class Cursor {
 
   // Returns when a response last covered the partition. That includes those which leave it out for being quiet.
   std::chrono::steady_clock::time_point heard_at() const;
-  // Returns when a response last came after kOutageMin without one, whatever the cause: also a pause of this process.
-  std::chrono::steady_clock::time_point outage_ended_at() const { return outage_ended_at_; }
   // Counts the wait for the first response from this time on. REQUIRES: it is withdrawn.
   void SetHeardAt(std::chrono::steady_clock::time_point time) { unheard_since_ = time; }
 
@@ -83,8 +81,7 @@ class Cursor {
   BrokerId replica_;  // that the leader has named for client.rack; -1: none
   std::optional<std::chrono::steady_clock::time_point> withdrawn_at_;
   std::optional<std::chrono::steady_clock::time_point> unheard_since_;  // nullopt: its channel's responses cover it
-  std::chrono::steady_clock::time_point outage_ended_at_;
-  std::chrono::steady_clock::time_point active_at;  // these two are ActivityOrder's
+  std::chrono::steady_clock::time_point active_at;                      // these two are ActivityOrder's
   std::list<Cursor*>::iterator by_activity;
   int32_t batch_bytes_ = 0;     // of the first batch in its last response
   uint8_t channel_number_ = 0;  // among those to its broker, when it was withdrawn

@@ -250,7 +250,7 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   }
   const TimePoint responded_at = consumer_.Now();  // a doubt clears the member
   responded_at_ = responded_at;
-  NoteHeard(responded_at);
+  heard_at_ = responded_at;
   DoubtAfterPause();  // the request may have reached a new topic
   ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes)};
   for (const FetchableTopicResponse& topic : response.responses)
@@ -299,11 +299,6 @@ void FetchChannel::TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer) {
   } else if (answer.error == KafkaError::kNone && HasLostRecords(answer.end, cursor.last_epoch(), cursor.offset())) {
     events_.OnEvent(cursor, {.kind = ReadEvent::Kind::kDiverged, .diverging = answer.end});
   }
-}
-
-void FetchChannel::NoteHeard(TimePoint now) {
-  if (now - std::exchange(heard_at_, now) < kOutageMin) return;
-  for (const auto& [partition, cursor] : cursors_) cursor->outage_ended_at_ = now;
 }
 
 void FetchChannel::CountResponse(size_t record_bytes) {
@@ -355,7 +350,6 @@ void FetchChannel::TakePartition(Cursor& cursor, const PartitionData& data, cons
     const bool has_records = !data.records.bytes.empty();
     serves_behind_ = serves_behind_ || (has_records && cursor.is_behind_);
     cursor.is_served_ = true;
-    if (heard_at_ - cursor.heard_at() >= kOutageMin) cursor.outage_ended_at_ = heard_at_;
     cursor.unheard_since_ = std::nullopt;
     const bool was_quiet = IsQuiet(cursor.active_at, consumer_.Now());
     if (has_records) NoteRecords(cursor);

@@ -92,7 +92,6 @@ class FetchChannel {
   // Does for old brokers what newer ones do in each fetch: notices another topic, and lost records.
   asio::awaitable<absl::Status> CheckCursors();
   void TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer);
-  void NoteHeard(TimePoint now);
   void CountResponse(size_t record_bytes);
   // Returns the partitions whose offset is out of range.
   std::vector<OffsetQuery> TakeResponse(const ResponseMemory& memory);

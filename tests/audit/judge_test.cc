@@ -219,6 +219,11 @@ std::vector<JudgedCase> JudgedCases() {
          p.all.subjects = {{"a-value", SubjectState::kUnknown}};
        }},
 
+      {kSavedRecords, all, [](auto& p) { p.topic.saved_from[0] = Offset{5}; }},
+      {kExpiredUncopied, all,
+       [](auto& p) {
+         p.topic.expired[0] = {Offset{5}, Offset{9}};
+       }},
       {kAclsRevoked, all, [](auto& p) { p.all.acls->revoked = {"ALLOW READ"}; }},
       {kAclsMissing, all, [](auto& p) { p.all.acls->present->clear(); }},
       {kCopyUnknown, gate, [](auto& p) { p.all.acls->present = refused; }},

@@ -49,7 +49,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
            .failover_end =
                [this](const MirroredPartition& partition) {
                  const MirrorCheckpoint* const checkpoint = control_.checkpoints().Find(partition);
-                 return checkpoint != nullptr && checkpoint->is_failback ? checkpoint->own_from : Offset();
+                 return checkpoint != nullptr && checkpoint->failback ? checkpoint->own_from : Offset();
                },
            .find_skipped_topic = [this](const FetchedOffsetsOfGroup& group) { return roster_.FindSkippedTopic(group); },
            .may_be_copied_back = std::bind_front(&Mirror::MayBeCopiedBack, this)},
@@ -447,6 +447,11 @@ void Mirror::FixFindings(const AuditReport& report) {
       const auto found = partitions_.find({item.name, item.partition});
       if (found != partitions_.end() && found->second->state() == MirrorState::kRunning)
         control_.LookForPosition(*found->second, {.why = absl::AbortedError("the target has lost its last records")});
+    } else if (item.cause == Cause::kForeignRecords) {
+      const auto found = partitions_.find({item.name, item.partition});
+      if (found != partitions_.end() && found->second->state() == MirrorState::kRunning)
+        control_.LookForPosition(*found->second,
+                                 {.why = absl::AbortedError("the target has other records"), .follows_outage = true});
     }
   }
 }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <ranges>
 #include <utility>
-#include "tools/backup/backup_config.h"
 #include "tools/verify/lag_limit.h"
 
 #include "log/base/status.h"
@@ -95,12 +94,19 @@ absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(OpenedBackup ba
 
 // A backup does not store its schedule, which may be cron's. So its last restore points show when the next one is due.
 absl::Status BackupSource::CheckKeepsUpWith(const std::string& cluster_id) const {
-  constexpr int kPointsOfSchedule = 4;
+  constexpr size_t kPausesOfSchedule = 3;
+  constexpr std::chrono::seconds kPauseMin{30};  // a run may store several restore points in a row
+  constexpr std::chrono::days kUnknownSchedule{1};
   if (cluster_id != backup_.catalog.head().header.cluster_id) return absl::OkStatus();
-  std::chrono::milliseconds interval = BackupConfig().interval;
-  const auto newest = backup_.history.restore_points | std::views::reverse | std::views::take(kPointsOfSchedule);
-  for (const auto& [later, earlier] : std::views::pairwise(newest))
-    interval = std::max(interval, std::chrono::milliseconds(later.time.value - earlier.time.value));
+
+  std::vector<std::chrono::milliseconds> pauses;
+  for (const auto& [later, earlier] : backup_.history.restore_points | std::views::reverse | std::views::pairwise) {
+    if (const std::chrono::milliseconds pause(later.time.value - earlier.time.value); pause >= kPauseMin)
+      pauses.push_back(pause);
+    if (pauses.size() == kPausesOfSchedule) break;
+  }
+  const std::chrono::milliseconds interval =
+      pauses.size() == kPausesOfSchedule ? std::ranges::max(pauses) : kUnknownSchedule;
   if (backup_.age() <= 2 * interval + LagLimit::kStallMax) return absl::OkStatus();
   return WithExitCode(
       absl::FailedPreconditionError(

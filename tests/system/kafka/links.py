@@ -1,8 +1,10 @@
 """What the tests of a link share: two real clusters, the link between them, and `promote`."""
 
+import functools
 import json
 import subprocess
 import urllib.request
+from unittest import mock
 
 from tests.support.api_keys import INIT_PRODUCER_ID
 from tests.support.client import Client
@@ -67,6 +69,11 @@ class LinkTestCase(MirrorTestCase):
     def write_as(self, address, topic, producer_id):
         """Writes the first record of a producer: a client cannot choose its id."""
         Client(address).put_batch(topic, 0, encode_batch([(None, b"x")], 0, producer=(producer_id, 0, 0), is_transactional=False))
+
+    def produce_without_ids(self):
+        """For a test that compares end offsets, which promote raises if both clusters may have used a producer id."""
+        for driver in self.driver, self.target.driver:
+            self.enterContext(mock.patch.object(driver, "produce", functools.partial(driver.produce, properties={"enable.idempotence": "false"})))
 
     def new_producer_id(self, address):
         """A broker refuses while it waits for its next block of ids."""

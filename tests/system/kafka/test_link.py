@@ -232,6 +232,7 @@ class PromoteTest(LinkTestCase):
 
     def test_an_empty_log_dir_takes_no_topic_back(self):
         """Its link would be elected, as the only replica that was in sync, and the others would delete their records."""
+        self.produce_without_ids()
         self.driver.create_topic("kept", [[1]])
         self.driver.produce("kept", 1000)
         config = self.config("emptied")

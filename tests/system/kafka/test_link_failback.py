@@ -31,6 +31,7 @@ class FailbackTest(TopicsTestCase):
 
     def test_one_wave_rolls_back_and_the_others_go_on(self):
         """`shop` has moved and stays in the west. `stock` has not moved."""
+        self.produce_without_ids()
         east, west = self.cluster, self.target
         self.places = {"east1:9092": east.bootstrap, "east1:9093": f"127.0.0.1:{east.port}", "west1:9092": west.bootstrap,
                        "link2:9092": f"127.0.0.1:{free_port_range(1)}", "/data/back": self.work / "back"}

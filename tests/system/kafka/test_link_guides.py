@@ -48,7 +48,7 @@ class LinkGuidesTest(TopicsTestCase):
             guide.skip("systemctl start", "this link has no service")
         machine.stop(saving)
         machine.run(back)
-        self.assertEqual(self.west.end_offsets("orders"), [1027])
+        self.assertEqual(self.west.consume("orders")[0]["records"], 1027)
         self.assertEqual(self.east.end_offsets("orders"), [1034])  # the 7 records are there twice
 
     def test_restore_with_the_same_offsets(self):

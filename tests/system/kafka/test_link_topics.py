@@ -89,6 +89,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertEqual(self.target.driver.committed_offsets(NOTES), {})
 
     def test_no_start_takes_a_promoted_topic_back(self):
+        self.produce_without_ids()
         for topic in ("moved", "staying"):
             self.driver.create_topic(topic, [[1]], retention_ms=90 * DAY_MS)
             self.driver.produce(topic, 100)
@@ -133,6 +134,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
 
     def test_promote_refuses_what_the_audit_does_not_prove(self):
+        self.produce_without_ids()
         month_ago = int(time.time() * 1000) - 30 * DAY_MS
         for topic in ("audited-ledger", "audited-fresh", "audited-taken", "audited-deleted"):
             self.driver.create_topic(topic, [[1]], retention_ms=-1)
@@ -191,6 +193,7 @@ class PromoteByTopicTest(TopicsTestCase):
 
     def test_one_wave_moves_back(self):
         """The second link has the first one's pattern. It must not stop the producers of the topics that have not moved."""
+        self.produce_without_ids()
         for topic in ("wave-moved", "wave-straggling", "wave-live"):
             self.driver.create_topic(topic, [[1]])
             self.driver.produce(topic, 100)
@@ -315,6 +318,7 @@ class PromoteStepsTest(TopicsTestCase):
                 client.call(request(UNREGISTER_BROKER, 0, NO_TAGS + int32(number) + NO_TAGS))
 
     def test_only_a_repartition_topic_that_was_read_passes_a_gap(self):
+        self.produce_without_ids()
         offsets = {"purged-read-repartition": [20, 22], "purged-slow-repartition": [20, 19], "purged-unread-repartition": [], "purged-plain": [20]}
         passing, *stopping = offsets
         for topic in offsets:
@@ -338,6 +342,7 @@ class PromoteStepsTest(TopicsTestCase):
         self.assertEqual([self.target.driver.end_offsets(topic) for topic in offsets], [[25], [10], [10], [10]])
 
     def test_a_finished_promote_says_so(self):
+        self.produce_without_ids()
         for topic in ("done-first", "done-second", "done-later"):
             self.driver.create_topic(topic, [[1]])
             self.driver.produce(topic, 100)

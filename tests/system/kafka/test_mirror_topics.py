@@ -190,6 +190,19 @@ class ClosedTargetTest(MirrorTestCase):
         self.assertEqual(self.target.driver.acls(), [("closed", "User:owner", "READ")])
 
 
+class FormerMembersTest(MirrorTestCase):
+    def test_an_offset_without_a_leader_epoch_stays_if_the_group_has_had_members(self):
+        self.driver.create_topic("sunk", [[1]])
+        self.driver.produce("sunk", 100)
+        self.mirror("sunk")
+        self.target.driver.read_in_group("sunk", "connect-s3", 5)
+        self.target.driver.commit_offset("sunk", "connect-s3", 15)  # as Kafka Connect commits
+        for offset, groups, expected, there in (60, "connect-.*", EXIT_DIVERGENCE, 15), (60, "connect-s3", EXIT_DONE, 60), (70, "connect-.*", EXIT_DONE, 70):
+            self.driver.commit_offset("sunk", "connect-s3", offset)
+            self.mirror("sunk", extra=("--group", groups), expected=expected)
+            self.assertEqual(self.target.driver.committed_offset("sunk", "connect-s3"), there)
+
+
 class RevokedAclsTest(MirrorTestCase):
     """The mirror is a super user, and cannot see whether a topic without ACLs is open to everybody."""
 

@@ -146,7 +146,7 @@ class LinkTest(AuthorizedLinkTestCase):
         self.assertEqual(self.target.driver.consume("mix-open", isolation="read_committed")[0]["records"], 10)
         self.wait_for_settings(self.target, "mix-read", {"retention.ms": "86400000", "retention.bytes": None})
         self.target.driver.produce("mix-none", 100, properties={"enable.idempotence": "true"})
-        self.assertEqual(self.target.driver.end_offsets("mix-none"), [2100])
+        self.assertEqual(self.target.driver.consume("mix-none")[0]["records"], 2100)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
         self.assertEqual([sorted(p["replicas"]) for p in self.target.driver.describe("mix-none")], [[1, 2]])
         self.move_back("mix-none", "mix-transactions")

@@ -5,7 +5,7 @@ slipstream_python_table(mirror_moves 40 MODULES test_settings test_standby test_
 slipstream_python_table(mirror_takeover 45 MODULES test_takeover)
 slipstream_python_test(mirror_surprises 8 MODULES test_far_behind test_weaker_copies LABELS all)
 slipstream_python_test(target_topics 15 MODULES test_target_topics LABELS all)
-slipstream_python_test(mirror_failback 20 MODULES test_failback LABELS all)
+slipstream_python_test(mirror_failback 30 MODULES test_failback test_crashed_failback LABELS all)
 slipstream_python_test(mirror_failover 15 MODULES test_failover LABELS all)
 slipstream_python_test(mirror_return 20 MODULES test_return LABELS all)
 slipstream_python_test(mirror_rewinds 15 MODULES test_rewinds test_own_consumers LABELS all)

@@ -2,7 +2,7 @@
 
 import re
 
-from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, LONG_SESSIONS
+from tests.support.program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, LONG_SESSIONS
 from tests.support.two_leaders import TwoLeadersTestCase
 
 
@@ -55,3 +55,18 @@ class WeakerCopiesTest(TwoLeadersTestCase):
         west.client.set("orders", "min.insync.replicas", 1)
         report = self.check(EXIT_DIVERGENCE, "verify", "--complete", "--source", east.address, "--target", west.address, "--topic", "orders")
         self.assertIn("min.insync.replicas=1 instead of 2", report.stdout)
+
+    def test_the_targets_defaults_count_as_what_the_copy_was_created_with(self):
+        strong = ("--property", "default.replication.factor=2", *LONG_SESSIONS)
+        north = self.lead("north", "--controller", *strong)
+        self.lead("north2", "--join", north.address, "--broker-id", 2, *strong)
+        north.wait_for_output("broker 2 is alive")
+        sides = "--source", self.source.proxy.address, "--target", north.address, "--topic", "orders"
+        self.check(EXIT_DONE, "mirror", *sides, "--until", "caught-up")
+        self.check(EXIT_DONE, "verify", "--complete", *sides)
+        north.client.set("orders", "min.insync.replicas", 1)
+        self.assertIn("min.insync.replicas=1 instead of 2", self.check(EXIT_DIVERGENCE, "verify", "--complete", *sides).stdout)
+
+    def test_a_slip_in_a_setting_for_the_copies_is_refused(self):
+        for slip, words in ("min.insync.replicas=2 # safe", "has a comment"), ("min.insync.replica=2", "did you mean min.insync.replicas"):
+            self.assertIn(words, self.mirror("--topic-config", slip, expected=EXIT_USAGE).stderr)

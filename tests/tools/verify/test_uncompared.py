@@ -28,6 +28,12 @@ class UncomparedRecordsTest(GateTestCase):
             cluster.delete_records("orders", 0, 10)
         self.assertIn(": behind", self.verify(EXIT_DONE, "--max-lag", 2).stdout)
 
+    def test_records_that_expired_before_they_were_copied_differ(self):
+        self.mirror()
+        self.source.produce("orders", 0, range(10, 15))
+        self.source.delete_records("orders", 0, 15)
+        self.assertIn("A begins at 15, B has only its records before 10", self.verify(EXIT_DIVERGENCE).stderr)
+
     def test_groups_are_named_but_a_lag_fails_only_with_a_limit(self):
         self.mirror("--group", ".*")
         self.assertIn("correct  1 group\n", self.verify(EXIT_DONE, "--group", "billing").stdout)

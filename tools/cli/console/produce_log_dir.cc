@@ -31,6 +31,8 @@
 #include "tools/cli/output/print.h"
 #include "tools/cli/stop_signals.h"
 #include "tools/common/exit_code.h"
+#include "tools/common/run_main.h"
+#include "tools/copies/notes/note_store.h"
 #include "tools/mirror/position/uncopied_records.h"
 #include "tools/verify/log_dir_source.h"
 
@@ -329,6 +331,28 @@ std::string ExplainLeftOutPartitions(std::vector<std::string> refused) {
                       ". To write them anyway, add --replace-newer-values");
 }
 
+// Tells `verify --complete` that the cluster has the records which a failback has saved in these partitions.
+absl::Status NoteReplayed(asio::io_context& io, const ClientConfig& client, const ClusterMetadata& cluster,
+                          BatchSource& source, const std::vector<TopicPartition>& partitions,
+                          const OtherTopicNames& names) {
+  SLIP_ASSIGN_OR_RETURN(const auto old_source,
+                        ReadClusterOfSavedRecords(SplitPaths(SystemFileIo(), source.name()).front()));
+  if (!old_source) return absl::OkStatus();
+  StoredNotes notes;
+  for (const TopicPartition& partition : partitions) {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream, source.Open(partition));
+    SLIP_ASSIGN_OR_RETURN(notes[InCluster(partition, names)].offset, stream->EndOffset());
+  }
+
+  Admin admin(io, client, cluster, "cluster");
+  NoteStore store(admin);
+  Retries retries(io, {client.request_timeout});
+  io.restart();
+  const absl::Status written = RunMain(io, store.Write(ReplayedGroup(*old_source), std::move(notes), retries));
+  admin.Close();
+  return written;
+}
+
 void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const OtherTopicNames& names,
                             const Progress& progress, bool json) {
   for (const TopicPartition& partition : partitions) {
@@ -388,11 +412,16 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   }
   if (const absl::Status saved = progress.Save(); !saved.ok())
     return WithExitCode(Annotate(saved, "cannot store the checkpoint"), ExitCode::kCannotStart);
-  SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(std::move(config)), ExitCode::kUsage));
-  LogDirRun run(*source, std::move(partitions), names, flags.skips_open_transactions, *producer, progress);
+  SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(config), ExitCode::kUsage));
+  LogDirRun run(*source, partitions, names, flags.skips_open_transactions, *producer, progress);
   const absl::Status ended = run.Run();
   if (!ended.ok() && !refused.empty()) PrintTrouble(ExplainLeftOutPartitions(refused));
   SLIP_RETURN_IF_ERROR(ended);
+  if (const absl::Status noted = NoteReplayed(io, config.client, cluster.metadata(), *source, partitions, names);
+      !noted.ok())
+    PrintTrouble(absl::StrCat(
+        "the records are written, but the cluster has no note of that, so the check before the move needs an excuse: ",
+        noted.message()));
   const int64_t records = progress.records();
   if (!refused.empty())
     return absl::FailedPreconditionError(

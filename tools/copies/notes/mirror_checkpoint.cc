@@ -4,7 +4,6 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
-#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <bit>
@@ -17,9 +16,10 @@ namespace {
 constexpr char kFormat[] = "1";
 // The last words of a checkpoint. Earlier releases read each as a pair at no distance, and ignore the rest.
 constexpr char kChosenStart[] = "0:0:start", kChosenResume[] = "0:0:resume";
-constexpr absl::string_view kReturningProducer = "0:0:returning:";               // its id follows
-constexpr absl::string_view kLateRecords = "0:0:late:";                          // their three offsets follow
-constexpr absl::string_view kOwnFrom = "0:0:own:", kFailbackFrom = "0:0:back:";  // own_from follows
+constexpr absl::string_view kReturningProducer = "0:0:returning:";  // its id follows
+constexpr absl::string_view kLateRecords = "0:0:late:";             // their three offsets follow
+constexpr absl::string_view kOwnFrom = "0:0:own:";                  // own_from follows
+constexpr absl::string_view kFailbackNote = "0:0:back:";            // its five numbers follow
 constexpr size_t kOlderMax = 30;
 constexpr int kNearestDistance = 8;  // pairs nearer than 2^8 offsets count as equally far away
 
@@ -32,6 +32,14 @@ bool ParseLateRecords(absl::string_view text, LateRecords& late) {
   const std::vector<absl::string_view> offsets = absl::StrSplit(text, ':');
   return offsets.size() == 3 && absl::SimpleAtoi(offsets[0], &late.source_from.value) &&
          absl::SimpleAtoi(offsets[1], &late.source_to.value) && absl::SimpleAtoi(offsets[2], &late.copy.value);
+}
+
+bool ParseFailbackNote(absl::string_view text, FailbackNote& note) {
+  const std::vector<absl::string_view> numbers = absl::StrSplit(text, ':');
+  return numbers.size() >= 5 && absl::SimpleAtoi(numbers[0], &note.replaced_producer_id) &&
+         absl::SimpleAtoi(numbers[1], &note.replaced_at.value) &&
+         absl::SimpleAtoi(numbers[2], &note.expired_from.value) &&
+         absl::SimpleAtoi(numbers[3], &note.expired_to.value) && absl::SimpleAtoi(numbers[4], &note.saved_from.value);
 }
 
 }  // namespace
@@ -107,8 +115,10 @@ std::string PrintMirrorCheckpoint(const MirrorCheckpoint& checkpoint, size_t old
     absl::StrAppend(&text, " ", later.source - pair.source, ":", later.target - pair.target);
     later = pair;
   }
-  if (checkpoint.own_from >= Offset{0})
-    absl::StrAppend(&text, " ", checkpoint.is_failback ? kFailbackFrom : kOwnFrom, checkpoint.own_from.value);
+  if (checkpoint.own_from >= Offset{0}) absl::StrAppend(&text, " ", kOwnFrom, checkpoint.own_from.value);
+  if (const std::optional<FailbackNote>& back = checkpoint.failback)
+    absl::StrAppend(&text, " ", kFailbackNote, back->replaced_producer_id, ":", back->replaced_at.value, ":",
+                    back->expired_from.value, ":", back->expired_to.value, ":", back->saved_from.value);
   if (checkpoint.chosen != ChosenPlace::kNone)
     absl::StrAppend(&text, " ", checkpoint.chosen == ChosenPlace::kStart ? kChosenStart : kChosenResume);
   if (checkpoint.returning_producer_id >= 0)
@@ -151,10 +161,12 @@ std::optional<MirrorCheckpoint> ParseMirrorCheckpoint(absl::string_view text) {
         return std::nullopt;
       continue;
     }
-    if (absl::string_view from = words[i];
-        absl::ConsumePrefix(&from, kOwnFrom) || absl::ConsumePrefix(&from, kFailbackFrom)) {
-      checkpoint.is_failback = absl::StartsWith(words[i], kFailbackFrom);
-      if (!absl::SimpleAtoi(from, &checkpoint.own_from.value)) return std::nullopt;
+    if (absl::StartsWith(words[i], kOwnFrom)) {
+      if (!absl::SimpleAtoi(words[i].substr(kOwnFrom.size()), &checkpoint.own_from.value)) return std::nullopt;
+      continue;
+    }
+    if (absl::StartsWith(words[i], kFailbackNote)) {
+      if (!ParseFailbackNote(words[i].substr(kFailbackNote.size()), checkpoint.failback.emplace())) return std::nullopt;
       continue;
     }
     if (absl::StartsWith(words[i], kLateRecords)) {

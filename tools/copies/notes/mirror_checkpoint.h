@@ -32,6 +32,17 @@ enum class ChosenPlace : uint8_t {
   kResume,  // where it continued after a question, so the copy lacks records or has others
 };
 
+// What a mirror has found when it began to copy into the old original. The offsets are those of that log.
+struct FailbackNote {
+  // The checkpoint of the opposite direction that this one replaces: its producer, and its offset in its own target.
+  // After a crash of that target, the offsets alone would take the replaced checkpoint for the newer one.
+  int64_t replaced_producer_id = -1;
+  Offset replaced_at = {};
+  Offset expired_from = {}, expired_to = {};  // records that were never copied, and were deleted before the failback
+  Offset saved_from = {};                     // the first one of the others, which are saved in files; -1: none
+  bool operator==(const FailbackNote&) const = default;
+};
+
 struct MirrorCheckpoint {
   Uuid source_topic_id, target_topic_id;  // zero: unknown
   OffsetPair next;                        // what is copied next
@@ -45,7 +56,7 @@ struct MirrorCheckpoint {
   // The mirror has written all records of the target from here on, since the last --start-at, failback or restore. -1:
   // an earlier release has written the checkpoint.
   Offset own_from = {};
-  bool is_failback = false;  // the target was the original before `own_from`
+  std::optional<FailbackNote> failback = {};  // the target was the original before `own_from`
 
   // The copy has come as far as `to`, behind a batch of this epoch. REQUIRES: `to` is not before `next` in either log.
   void Advance(OffsetPair to, LeaderEpoch epoch);

@@ -11,11 +11,12 @@ namespace slipstream {
 // Groups with this prefix are Slipstream's own. No mirror copies their offsets.
 inline constexpr char kMirrorGroups[] = "slipstream-mirror-";
 
-inline constexpr char kPositionsGroups[] = "slipstream-mirror-positions.";               // mirror_checkpoint.h
-inline constexpr char kOriginsGroup[] = "slipstream-mirror-origins";                     // topic_note.h
-inline constexpr char kKeyMarksGroup[] = "slipstream-mirror-state";                      // fetcher/reading/key_marks.h
-inline constexpr char kDirectionsGroup[] = "slipstream-mirror-directions";               // direction_note.h
-inline constexpr char kAclsGroup[] = "slipstream-mirror-acls";                           // acl_note.h
+inline constexpr char kPositionsGroups[] = "slipstream-mirror-positions.";  // mirror_checkpoint.h
+inline constexpr char kOriginsGroup[] = "slipstream-mirror-origins";        // topic_note.h
+inline constexpr char kKeyMarksGroup[] = "slipstream-mirror-state";         // fetcher/reading/key_marks.h
+inline constexpr char kDirectionsGroup[] = "slipstream-mirror-directions";  // direction_note.h
+inline constexpr char kAclsGroup[] = "slipstream-mirror-acls";              // acl_note.h
+inline constexpr char kTakenOverGroups[] = "slipstream-mirror-replaces.";
 inline constexpr char kSettingsGroup[] = "slipstream-mirror-settings";                   // settings_note.h
 inline constexpr char kPromotedGroup[] = "slipstream-mirror-promoted";                   // promoted_note.h
 inline constexpr char kRestoreCheckpointsGroup[] = "slipstream-mirror-restores";         // restore_checkpoint.h
@@ -25,6 +26,15 @@ inline constexpr char kAppendCheckpointsGroup[] = "slipstream-mirror-restores-ap
 inline std::string CheckpointsGroup(const std::string& source_cluster, const std::string& target_cluster) {
   return absl::StrCat(kPositionsGroups, source_cluster, ".", target_cluster);
 }
+
+// Returns the group in which `produce` notes that it has written the records which a failback has saved from this
+// cluster. The offset of each note is the end of the saved log.
+inline std::string ReplayedGroup(const std::string& old_source_cluster) {
+  return absl::StrCat(kMirrorGroups, "replayed.", old_source_cluster);
+}
+
+// Returns the group whose existence says that mirrors write the offsets of `group`, although it has had members.
+inline std::string TakenOverGroup(const std::string& group) { return absl::StrCat(kTakenOverGroups, group); }
 
 // Returns true for the checkpoints of any source.
 inline bool IsCheckpointsGroup(const std::string& group, const std::string& target_cluster) {

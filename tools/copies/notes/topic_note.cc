@@ -55,7 +55,7 @@ void MergeTopicNote(TopicNote from, TopicNote& into) {
   into.ended.merge(from.ended);
   into.copy_of.merge(from.copy_of);
   into.logins.merge(from.logins);
-  if (from.created.replicas > 0) into.created = from.created;
+  if (from.created.replicas > 0 || from.created.min_isr > 0) into.created = from.created;
   into.stopped = std::max(into.stopped, from.stopped);
 }
 
@@ -94,7 +94,7 @@ std::string PrintNote(const TopicNote& note) {
   if (former.expired_before > 0) absl::StrAppend(&text, ",", kExpiredBefore, "=", former.expired_before);
   if (former.bytes_until > 0) absl::StrAppend(&text, ",", kTrimmedTo, "=", former.bytes, "@", former.bytes_until);
   for (const auto& [cluster, mark] : note.logins) absl::StrAppend(&text, ",", kNotedLogin, "=", mark, "@", cluster);
-  if (note.created.replicas > 0)
+  if (note.created.replicas > 0 || note.created.min_isr > 0)
     absl::StrAppend(&text, ",", kCreatedWith, "=", note.created.replicas, "@", note.created.min_isr);
   return text;
 }

@@ -1,6 +1,7 @@
 #include "tools/mirror/groups/group_carrier.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <limits>
@@ -11,6 +12,7 @@
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
 #include "session/wire/entry_of.h"
+#include "tools/copies/notes/note_store.h"
 #include "tools/mirror/groups/commit_rules.h"
 #include "tools/mirror/groups/group_rules.h"
 #include "tools/mirror/groups/offset_meaning.h"
@@ -49,6 +51,7 @@ asio::awaitable<absl::Status> GroupCarrier::Carry(const std::string& group, std:
   SLIP_CO_RETURN_IF_ERROR(co_await LeaveOutOlder(group, commits));
   const std::optional<std::string> foreign = LeaveOutForeign(group, commits);
   if (!commits.empty()) {
+    SLIP_CO_RETURN_IF_ERROR(co_await NoteTakenOver(group, commits.front()));
     at_target_[group].written_in_look = std::numeric_limits<uint64_t>::max();
     const absl::Status stored = co_await Store(group, std::move(commits));
     at_target_[group].written_in_look = looks_;
@@ -63,9 +66,10 @@ std::optional<std::string> GroupCarrier::LeaveOutForeign(const std::string& grou
   const GroupAtTarget& at_target = at_target_.at(group);
   const auto is_foreign = [&](const GroupCommit& commit) {
     const GroupAtTarget::Committed* const there = at_target.Find(commit.target);
-    if (there == nullptr || !at_target.IsOfConsumer(*there)) return false;
     const MirroredPartition* const partition = copies_.find(commit.source);
-    return partition == nullptr || there->offset > copies_.failover_end(*partition);
+    const Offset failover_end = partition == nullptr ? Offset() : copies_.failover_end(*partition);
+    return there != nullptr && there->offset > failover_end &&
+           at_target.IsOfConsumer(*there, failover_end >= Offset{0});
   };
   const auto first = std::ranges::find_if(commits, is_foreign);
   if (first == commits.end() || std::ranges::contains(config_.groups.LiteralGroupNames(), group)) return std::nullopt;
@@ -73,6 +77,37 @@ std::optional<std::string> GroupCarrier::LeaveOutForeign(const std::string& grou
   std::string topic = first->target.topic;
   std::erase_if(commits, is_foreign);
   return topic;
+}
+
+asio::awaitable<absl::Status> GroupCarrier::NoteTakenOver(const std::string& group, const GroupCommit& commit) {
+  const GroupAtTarget& at_target = at_target_[group];
+  const MirroredPartition* const partition = copies_.find(commit.source);
+  const bool is_failback = partition != nullptr && copies_.failover_end(*partition) >= Offset{0};
+  if (!at_target.had_members || at_target.has_members || at_target.is_taken_over || is_failback)
+    co_return absl::OkStatus();
+
+  NoteStore store(admin_);
+  StoredNotes note = {{commit.target, StoredNote()}};
+  const WrittenNotes written = co_await store.Write(TakenOverGroup(group), std::move(note));
+  if (IsRetriable(written.status())) co_return written.status();
+  at_target_[group].is_taken_over = true;  // after a refusal, the next run reports the group
+  co_return absl::OkStatus();
+}
+
+// Kafka keeps the protocol of a group whose members have left. Some other brokers name one for every group, even for
+// the mirror's checkpoints.
+void GroupCarrier::NoteFormerMembers(const std::vector<ListedGroup>& listed) {
+  const bool tells = std::ranges::any_of(listed, [](const ListedGroup& group) {
+    return group.group_id.starts_with(kPositionsGroups) && group.protocol_type.empty();
+  });
+  for (const ListedGroup& group : listed) {
+    absl::string_view id = group.group_id;
+    const bool is_note = absl::ConsumePrefix(&id, kTakenOverGroups);
+    const auto there = at_target_.find(std::string(id));
+    if (there == at_target_.end()) continue;
+    there->second.is_taken_over |= is_note;
+    there->second.had_members |= tells && !is_note && !group.protocol_type.empty();
+  }
 }
 
 asio::awaitable<absl::Status> GroupCarrier::ReportForeign(const std::string& group, std::string topic) {
@@ -171,7 +206,11 @@ asio::awaitable<void> GroupCarrier::Look() {
     const auto there = at_target_.find(id);
     return there != at_target_.end() && there->second.written_in_look >= look;
   };
-  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsCopiedGroup(group, config_); };
+  std::vector<ListedGroup> all;
+  const Admin::GroupFilter is_wanted = [&](const ListedGroup& group) {
+    all.push_back(group);
+    return IsCopiedGroup(group, config_);
+  };
   const GroupsWithOffsets found = co_await admin_.ReadGroups(is_wanted, std::set<std::string>());
   absl::Status asked = found.incomplete;
   std::set<std::string> listed;
@@ -186,6 +225,7 @@ asio::awaitable<void> GroupCarrier::Look() {
   if (found.incomplete.ok())
     std::erase_if(at_target_,
                   [&](const auto& group) { return !listed.contains(group.first) && !is_written_since(group.first); });
+  NoteFormerMembers(all);
   for (auto& each : groups_) {  // none is removed during a look
     if (!config_.commit_group_offsets || is_written_since(each.first)) continue;
     NoteLostOffsets(each.second, listed.contains(each.first) ? &at_target_[each.first] : nullptr);

@@ -49,6 +49,10 @@ class GroupCarrier {
   std::optional<std::string> LeaveOutForeign(const std::string& group, std::vector<GroupCommit>& commits) const;
   // Returns OK for a group that has members, since it has moved.
   asio::awaitable<absl::Status> ReportForeign(const std::string& group, std::string topic);
+  // Lets later runs know that the offsets of a group which has had members are a mirror's.
+  asio::awaitable<absl::Status> NoteTakenOver(const std::string& group, const GroupCommit& commit);
+  // Takes from the target's list which groups have had members, and which of them a mirror has taken over.
+  void NoteFormerMembers(const std::vector<ListedGroup>& listed);
   asio::awaitable<absl::Status> Store(const std::string& group, std::vector<GroupCommit> commits);
   // Stores as many as fit into one request.
   asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(const std::string& group, std::vector<GroupCommit>& commits);

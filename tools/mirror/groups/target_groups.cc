@@ -19,6 +19,7 @@ void GroupAtTarget::TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics
                                       .metadata_hash = HashOfMetadata(there.metadata)};
       if (before == nullptr) continue;
       taken.has_changed = before->has_changed || before->offset != taken.offset;
+      taken.is_own = before->is_own && !taken.has_changed;
       if (!taken.has_changed && !taken.has_leader_epoch) taken.written_for = before->written_for;
     }
   }

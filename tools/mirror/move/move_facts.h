@@ -21,7 +21,8 @@ struct MovingTopic {
   bool is_linked = false;  // promote will give it its settings and replicas
   bool began_late = false;
   std::optional<DescribedSettings> source_settings, copy_settings;
-  size_t source_replicas = 0;                              // of the partition with the fewest
+  CopiedSettings given_to_standby;  // in a failback: what the opposite mirror has given to the present source
+  size_t source_replicas = 0;       // of the partition with the fewest
   std::map<int32_t, std::vector<BrokerId>> copy_replicas;  // empty: the copy does not exist yet
   std::map<int32_t, Offset> source_ends;                   // at the first of two readings
   bool is_growing = false;                                 // the source had a later end at the second reading

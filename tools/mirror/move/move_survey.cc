@@ -1,4 +1,5 @@
 #include "tools/mirror/move/move_survey.h"
+#include "tools/copies/notes/topic_note.h"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
@@ -204,7 +205,11 @@ class MoveSurvey {
     }
     SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic here, co_await ReadSettingsAtOnce(tasks_.io(), source_, names));
     SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic there, co_await ReadSettingsAtOnce(tasks_.io(), target_, copies));
+    SLIP_CO_ASSIGN_OR_RETURN(const NotesByTopic notes, co_await ReadTopicNotes(source_, /*only_listed=*/true));
     for (auto& [name, topic] : facts_.topics) {
+      const auto note = notes.find(name);
+      if (note != notes.end() && note->second.origins.contains(target_metadata_.cluster_id))
+        topic.given_to_standby = note->second.given;
       if (here.contains(name)) topic.source_settings = std::move(here.at(name));
       if (there.contains(topic.copy_name)) topic.copy_settings = std::move(there.at(topic.copy_name));
     }

@@ -186,6 +186,9 @@ void AddSettingSteps(const MoveFacts& facts, std::vector<MoveStep>& steps) {
       if (copy == topic.copy_settings->end() || !source.value || !copy->second.value) continue;
       if (facts.chosen_settings.contains(name) || !MattersAfterMove(name, source, copy->second)) continue;
       if (DecidesAboutDeletion(name) && !OnlyKeepsLonger(name, topic)) continue;
+      if (const auto given = topic.given_to_standby.find(name);
+          given != topic.given_to_standby.end() && given->second == source.value)
+        continue;
 
       SettingRemedy remedy = DecidesAboutDeletion(name) ? SettingRemedy::kDeletesEarlier : SettingRemedy::kPlain;
       if (name == kMinIsrSetting && std::cmp_greater(LimitOf(source.value), replicas))

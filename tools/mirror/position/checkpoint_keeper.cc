@@ -133,9 +133,9 @@ bool CheckpointKeeper::Begin(MirroredPartition& partition, MirrorPosition positi
   else
     checkpoint->Advance(next, position.last_epoch);
   const bool begins_copy =
-      checkpoint->own_from < Offset{0} || position.chosen != ChosenPlace::kNone || position.is_failback;
+      checkpoint->own_from < Offset{0} || position.chosen != ChosenPlace::kNone || position.failback;
   checkpoint->own_from = begins_copy ? next.target : std::min(checkpoint->own_from, next.target);
-  if (begins_copy) checkpoint->is_failback = position.is_failback;
+  if (position.failback) checkpoint->failback = position.failback;
   checkpoint->chosen = std::max(checkpoint->chosen, position.chosen);
   checkpoint->returning_producer_id = position.returning_producer_id;
   checkpoint->late = position.returning;

@@ -29,6 +29,13 @@ bool HasReadTopicOfTarget(const MirrorCheckpoint& opposite, Uuid topic_id, bool 
   return !AreDifferentTopics(opposite.source_topic_id, topic_id);
 }
 
+// Of both directions, the one that was copied last has the later offsets, unless a log has lost its end.
+bool IsNewerThanOpposite(const MirrorCheckpoint& own, const MirrorCheckpoint& opposite) {
+  const bool replaces_it = own.failback && own.failback->replaced_producer_id == opposite.producer.producer_id &&
+                           own.failback->replaced_at == opposite.next.target;
+  return replaces_it || opposite.next.target <= own.next.source;
+}
+
 }  // namespace
 
 Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
@@ -63,21 +70,32 @@ void Failback::ReportWait(const TopicPartition& partition, const absl::Status& w
            .partitions = {partition}});
 }
 
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(const MirroredPartition& partition,
-                                                                                Offset noted) {
+const MirrorCheckpoint* Failback::FindOpposite(const MirroredPartition& partition, int32_t index) const {
+  const MirrorCheckpoint* const there = opposite_checkpoints_.Find({partition.source.topic, index});
+  const bool is_of_others = there == nullptr || AreDifferentTopics(there->target_topic_id, partition.source_topic_id) ||
+                            AreDifferentTopics(there->source_topic_id, partition.target_topic_id.value_or(Uuid{}));
+  return is_of_others ? nullptr : there;
+}
+
+asio::awaitable<ProvenPosition> Failback::LookUp(const MirroredPartition& partition,
+                                                 std::optional<MirrorCheckpoint> own) {
   const TopicPartition from = partition.source, to = partition.target;
-  const Uuid source_id = partition.source_topic_id, target_id = partition.target_topic_id.value_or(Uuid{});
   if (!reads_notes_ || config_.names.GetsPrefix(from.topic)) co_return std::nullopt;
   if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
-  const MirrorCheckpoint* const there = opposite_checkpoints_.Find(from);
-  // Of both directions, the one that was copied last has the later offsets.
-  if (there == nullptr || there->next.target <= noted || AreDifferentTopics(there->target_topic_id, source_id) ||
-      AreDifferentTopics(there->source_topic_id, target_id))
-    co_return std::nullopt;
-  absl::StatusOr<std::optional<MirrorPosition>> back =
-      co_await FindFailbackPosition(readers_.source, from, readers_.target, to, *there);
+  const MirrorCheckpoint* const there = FindOpposite(partition, from.partition);
+  if (there == nullptr || (own && IsNewerThanOpposite(*own, *there))) co_return std::nullopt;
+  ProvenPosition back = co_await FindFailbackPosition(readers_.source, from, readers_.target, to, *there);
   if (!back.ok()) ReportWait(from, back.status());
   co_return back;
+}
+
+asio::awaitable<ProvenPosition> Failback::LookUpNeverCopied(const MirroredPartition& partition) {
+  const TopicPartition from = partition.source, to = partition.target;
+  if (!reads_notes_ || config_.names.GetsPrefix(from.topic) || !opposite_read_.ok()) co_return std::nullopt;
+  if (FindOpposite(partition, from.partition) != nullptr || FindOpposite(partition, 0) == nullptr)
+    co_return std::nullopt;
+  const MirrorCheckpoint at_start{.next = {Offset{0}, Offset{0}}, .producer = {-1, -1, 0}, .older = {}};
+  co_return co_await FindFailbackPosition(readers_.source, from, readers_.target, to, at_start);
 }
 
 asio::awaitable<ProvenPosition> Failback::LookUpReturned(const MirroredPartition& partition, MirrorCheckpoint noted) {
@@ -205,8 +223,14 @@ asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& pa
                                   (apart->log_dir / partition.target.ToString()).string()),
              .partitions = {name},
              .cause = "possibly uncopied records are kept"});
-    if (range.start == range.end) co_return absl::OkStatus();
   }
+  if (position.has_expired())
+    notice_({.kind = NoticeKind::kGap,
+             .severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(name.ToString(), ": ", DescribeExpired(position, partition.target)),
+             .partitions = {name},
+             .cause = "uncopied records have expired"});
+  if (range.start == range.end && range.lost_commits.empty()) co_return absl::OkStatus();
   const absl::StatusOr<KeptRecords> kept = co_await Keep(name, range);
   if (!kept.ok()) co_return kept.status();
   notice_({.kind = NoticeKind::kPartition,

@@ -30,10 +30,12 @@ class Failback {
   Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
            const MirrorNotices& notice);
 
-  // `noted`: the source offset in this direction's checkpoint; -1: there is none. Returns nullopt unless a mirror in
-  // the other direction has copied the partition later.
-  asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUp(const MirroredPartition& partition,
-                                                                        Offset noted);
+  // `own`: this direction's checkpoint. Returns nullopt unless a mirror in the other direction has copied the partition
+  // later.
+  asio::awaitable<ProvenPosition> LookUp(const MirroredPartition& partition, std::optional<MirrorCheckpoint> own);
+  // For logs without a common record. Returns nullopt unless a mirror in the other direction has copied the topic, but
+  // has not seen this partition: it was added just before the failover.
+  asio::awaitable<ProvenPosition> LookUpNeverCopied(const MirroredPartition& partition);
   // `noted` is about a topic that the source has deleted. Returns nullopt unless notes prove that the source's present
   // topic has begun with that topic's records: from a mirror in the other direction, or from a restore.
   // Equal records alone prove nothing here, because an application may have written them again.
@@ -54,6 +56,7 @@ class Failback {
 
  private:
   asio::awaitable<absl::Status> ReadOppositeCheckpoints();  // calls that overlap share one read
+  const MirrorCheckpoint* FindOpposite(const MirroredPartition& partition, int32_t index) const;  // of both topics
   asio::awaitable<ProvenPosition> FindReturned(const MirroredPartition& partition, const MirrorCheckpoint& noted);
   asio::awaitable<bool> MayBeCompacted(std::string topic);                    // of the source; true if it does not say
   void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once

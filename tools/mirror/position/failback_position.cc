@@ -5,6 +5,7 @@
 
 #include "fetcher/client/committed_batches.h"
 #include "log/base/status.h"
+#include "tools/mirror/position/common_end.h"
 #include "tools/mirror/position/position_by_checkpoint.h"
 #include "tools/mirror/position/record_stretch.h"
 #include "tools/mirror/position/repair_header.h"
@@ -17,18 +18,6 @@ struct WrittenByMirror {
   int64_t tombstones = 0;  // of a repair that was killed, which are no copies
 };
 
-// Returns true if another producer's batch lies where the checkpoint has the mirror's last one. The copy has lost
-// records then, and clients' records have taken their offsets.
-asio::awaitable<absl::StatusOr<bool>> HasOthersBeforeCheckpoint(PartitionReader& reader, TopicPartition partition,
-                                                                const MirrorCheckpoint& checkpoint) {
-  if (checkpoint.producer.base_sequence <= 0) co_return false;
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
-  if (end < checkpoint.next.target) co_return false;
-  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<ProducerStamp> last,
-                           co_await ReadNextProducer(reader, std::move(partition), checkpoint.next.target));
-  co_return last.has_value() && last->producer_id != checkpoint.producer.producer_id;
-}
-
 // Returns what the mirror has written after its checkpoint.
 asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterCheckpoint(PartitionReader& reader, TopicPartition partition,
                                                                      Offset start, ProducerStamp producer) {
@@ -37,11 +26,7 @@ asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterCheckpoint(PartitionRe
   WrittenByMirror written{start};
   while (written.end < end) {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
-    if (next == nullptr) {
-      // An open transaction is a client's. Other offsets without a batch have lost theirs to compaction.
-      if (!batches.IsOpenBelow(end)) written.end = end;
-      break;
-    }
+    if (next == nullptr) break;
     const RecordBatchView batch = next->view;
     if (batch.producer_id() != producer.producer_id || batch.base_offset() > written.end) break;
     if (batch.producer_epoch() != producer.producer_epoch) {
@@ -101,6 +86,27 @@ asio::awaitable<absl::StatusOr<Offset>> PassLateRecords(PartitionReader& source,
   co_return after_late;
 }
 
+// Returns the pair after the records that the mirror has written since its checkpoint; nullopt: the original does not
+// confirm it, since it has lost some of them.
+asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FollowOwnBatches(const OriginalAndCopy& logs,
+                                                                            const MirrorCheckpoint& checkpoint) {
+  const OffsetPair from = checkpoint.next;
+  if (logs.copy.start > from.target) co_return from;  // nobody knows how many of the deleted records were copies
+  SLIP_CO_ASSIGN_OR_RETURN(
+      const WrittenByMirror written,
+      co_await ReadAfterCheckpoint(logs.copy.reader, logs.copy.partition, from.target, checkpoint.producer));
+  const int64_t copies = written.end - from.target - written.tombstones;
+  const absl::StatusOr<CountedPlace> place =
+      co_await CountCopied(logs.original.reader, logs.original.partition, from.source, copies);
+  if (absl::IsOutOfRange(place.status())) co_return std::nullopt;
+  SLIP_CO_RETURN_IF_ERROR(place.status());
+
+  // A count over holes may end too early, so its last records prove nothing.
+  const ProposedPair proposed{{place->next, written.end}, place->is_exact ? copies : 0};
+  SLIP_CO_ASSIGN_OR_RETURN(const Sameness sameness, co_await ConfirmPair(logs, proposed));
+  co_return sameness == Sameness::kDifferent ? std::nullopt : std::optional(proposed.pair);
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<bool>> HasRecords(PartitionReader& reader, TopicPartition partition, Offset start,
@@ -125,34 +131,39 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindFailbackPosit
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
-  if (target_end < there.next.source) co_return std::nullopt;
-  MirrorPosition position{.source_next = source_start, .last_epoch = {}, .target_end = target_end, .producer = {}};
-  position.is_jump = true;
-  Offset common_end = there.next.source;  // in the target
-  if (source_start > there.next.target) {
-    position.has_gap = true;  // nobody knows how many of the deleted records were copied from the target
-  } else {
-    SLIP_CO_ASSIGN_OR_RETURN(const bool has_lost, co_await HasOthersBeforeCheckpoint(source, from, there));
-    if (has_lost) co_return std::nullopt;
-    SLIP_CO_ASSIGN_OR_RETURN(const WrittenByMirror written,
-                             co_await ReadAfterCheckpoint(source, from, there.next.target, there.producer));
-    const absl::StatusOr<CountedPlace> place =
-        co_await CountCopied(target, to, there.next.source, written.end - there.next.target - written.tombstones);
-    if (absl::IsOutOfRange(place.status())) co_return std::nullopt;
-    if (!place.ok()) co_return place.status();
-    position.source_next = written.end;
-    common_end = place->next;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_end, co_await source.ReplicatedEndOf(from));
+  const OriginalAndCopy logs{{target, to, target_start, target_end}, {source, from, source_start, source_end}};
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<OffsetPair> confirmed, co_await FindConfirmedPair(logs, there));
+  if (!confirmed) co_return std::nullopt;
+
+  std::optional<OffsetPair> common;
+  if (*confirmed == there.next && there.producer.producer_id >= 0) {
+    SLIP_CO_ASSIGN_OR_RETURN(common, co_await FollowOwnBatches(logs, there));
   }
-  // The mirror may have written some of the target's further records after those of producers that had moved.
-  if (common_end < target_end && there.producer.producer_id >= 0) {
+  const bool are_logs_whole = common.has_value();
+  if (!common) {
+    SLIP_CO_ASSIGN_OR_RETURN(common, co_await CompareForward(logs, *confirmed));
+  }
+
+  MirrorPosition position{.source_next = std::max(common->target, source_start),
+                          .last_epoch = {},
+                          .target_end = target_end,
+                          .producer = {}};
+  position.is_jump = true;
+  position.has_gap = source_start > common->target;
+  Offset common_end = common->source;  // in the target
+  // The mirror may have written some of the target's further records after those of producers that had moved. If the
+  // target has lost its end, it needs all that the mirror has written.
+  if (common_end < target_end && are_logs_whole) {
     SLIP_CO_ASSIGN_OR_RETURN(common_end,
                              co_await PassLateRecords(source, from, target, to, common_end, there, position));
   }
-  const Offset rest = std::max(common_end, target_start);  // the target may have deleted some of its own records
+  const Offset rest = std::max(common_end, target_start);
+  position.failback = {there.producer.producer_id, there.next.target, common_end, rest};
   SLIP_CO_ASSIGN_OR_RETURN(const bool has_more, co_await HasRecords(target, to, rest, target_end));
-  if (has_more) {
+  if (has_more || position.has_expired()) {
     position.question = OpenQuestion::kAhead;
-    position.ahead_from = rest;
+    position.ahead_from = has_more ? rest : target_end;
   }
   co_return position;
 }

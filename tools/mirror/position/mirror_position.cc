@@ -11,7 +11,8 @@ void MirrorPosition::CheckInvariants() const {
   if (has_gap) SLIP_CHECK(!knows_epoch);
   if (gap_start >= Offset{0}) SLIP_CHECK(is_jump);
   if (is_empty) SLIP_CHECK(!knows_epoch && !breaks_pairs);
-  if (question == OpenQuestion::kAhead) SLIP_CHECK(is_jump && (ahead_from < target_end || unproven_from >= Offset{0}));
+  if (question == OpenQuestion::kAhead)
+    SLIP_CHECK(is_jump && (ahead_from < target_end || unproven_from >= Offset{0} || has_expired()));
 }
 
 void AddRange(OffsetRange range, std::vector<OffsetRange>& ranges) {

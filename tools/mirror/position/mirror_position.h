@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "fetcher/follow_notice.h"
@@ -50,7 +51,8 @@ struct LostCommit {
 // 2. Doubled records, records that may be doubled, and has_own_behind break the pairs.
 // 3. After a gap the last epoch is unknown. If the gap's start is known, the position is a jump.
 // 4. An empty target has no last epoch, and no pairs to break.
-// 5. With kAhead the position is a jump, and ahead_from lies below target_end, or there are unproven records.
+// 5. With kAhead the position is a jump, and ahead_from lies below target_end, or there are unproven or expired
+// records.
 struct MirrorPosition {
   Offset source_next;      // the first record to copy
   LeaderEpoch last_epoch;  // of the batch before it; -1: unknown
@@ -85,12 +87,14 @@ struct MirrorPosition {
   LateRecords returning = {};                              // where those batches lie
   std::chrono::steady_clock::time_point searched_at = {};  // `target_end` is not older than this
   ChosenPlace chosen = ChosenPlace::kNone;                 // by --start-at
-  bool is_failback = false;   // the source has got its records from the target, which was the original
+  std::optional<FailbackNote> failback = {};  // the source has got its records from the target, which was the original
+  bool has_common_record = false;             // comparing has found one, even if it has found no place
   bool is_unmatched = false;  // the target has records, and neither a note nor the source shows that they are copies
   bool has_returned = false;  // the source's topic was deleted, and has come back from the target or from a backup
   bool may_be_of_mirror_maker = false;  // only records show the copy, and they look as MirrorMaker 2 writes them
   Timestamp common_at;  // of the last record that both logs have, if this direction has no checkpoint; -1: unknown
 
+  bool has_expired() const { return failback && failback->expired_from < failback->expired_to; }
   void CheckInvariants() const;
 };
 

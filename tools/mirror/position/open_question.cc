@@ -48,7 +48,7 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
 
 // After a failover. No advice to delete anything: these records may be nowhere else.
 Explanation DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
-  if (position.has_returned)
+  if (position.has_returned && position.ahead_from < position.target_end)
     return {absl::StrCat("the source's topic is back, but lacks offsets ", position.ahead_from.value, " to ",
                          position.target_end.value - 1, " of the target's ", target.ToString()),
             "Stop this mirror, and mirror them back with source and target exchanged; if producers have "
@@ -62,9 +62,12 @@ Explanation DescribeAhead(const MirrorPosition& position, const TopicPartition& 
   if (position.unproven_from >= Offset{0})
     absl::StrAppend(&records, records.empty() ? "" : ", and ", "from offset ", position.unproven_from.value, " to ",
                     position.ahead_from.value - 1, " that may never have been copied");
-  return {absl::StrCat("the target's ", target.ToString(), " has records ", records),
-          absl::StrCat("After a failover, --start-at common-end keeps them and resumes at offset ",
-                       position.source_next.value, " of the source; if source and target are swapped, exchange them")};
+  std::string fact = records.empty() ? "" : absl::StrCat("the target's ", target.ToString(), " has records ", records);
+  if (position.has_expired()) absl::StrAppend(&fact, fact.empty() ? "" : ", and ", DescribeExpired(position, target));
+  return {fact,
+          absl::StrCat("After a failover, --start-at common-end ", records.empty() ? "accepts that" : "keeps them",
+                       " and resumes at offset ", position.source_next.value,
+                       " of the source; if source and target are swapped, exchange them")};
 }
 
 }  // namespace
@@ -75,6 +78,12 @@ std::string DescribeOffsets(const std::vector<OffsetRange>& ranges) {
     absl::StrAppend(&text, i == 0 ? "" : ", ", ranges[i].from.value, " to ", ranges[i].to.value - 1);
   if (ranges.size() > kRangesNamedMax) absl::StrAppend(&text, ", and more up to ", ranges.back().to.value - 1);
   return text;
+}
+
+std::string DescribeExpired(const MirrorPosition& position, const TopicPartition& target) {
+  return absl::StrCat("the target's ", target.ToString(), " has deleted offsets ",
+                      position.failback->expired_from.value, " to ", position.failback->expired_to.value - 1,
+                      ", which were never copied, so any records there are lost");
 }
 
 std::string DescribeUncopied(const MirrorPosition& position) {

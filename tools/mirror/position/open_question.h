@@ -15,6 +15,8 @@ namespace slipstream {
 Explanation DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
                              const ClusterMetadata& target_cluster);
 
+// REQUIRES: position.has_expired().
+std::string DescribeExpired(const MirrorPosition& position, const TopicPartition& target);
 // Returns where the records are that were never copied, such as "offsets 7 to 9". REQUIRES: the question is kAhead.
 std::string DescribeUncopied(const MirrorPosition& position);
 

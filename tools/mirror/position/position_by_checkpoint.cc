@@ -372,7 +372,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
     position.question = OpenQuestion::kSourceLostRecords;
     position.source_next = *source_end;
   }
-  if (*source_start > position.source_next) {
+  if (since.what == SinceCheckpoint::kDeleted && *source_start > checkpoint.next.source) {
+    position.has_gap = position.is_jump = true;  // perhaps: neither log has the records that would tell
+    position.source_next = *source_start;
+    position.last_epoch = LeaderEpoch{-1};
+  } else if (*source_start > position.source_next) {
     position.has_gap = position.is_jump = true;
     position.gap_start = std::exchange(position.source_next, *source_start);
     position.last_epoch = LeaderEpoch{-1};

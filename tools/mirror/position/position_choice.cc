@@ -18,7 +18,7 @@ struct CopyEnd {
 };
 
 MirrorPosition AsFailback(MirrorPosition position) {
-  position.is_failback = true;
+  if (!position.failback) position.failback.emplace();
   return position;
 }
 
@@ -77,6 +77,12 @@ PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
     if (evidence.lacks(PositionFinding::kCompared)) return {.needs = PositionFinding::kCompared};
     PositionChoice compared{.position = evidence.compared};
     if (end && IsCopiedTwice(evidence.compared, end->position)) compared.position.question = OpenQuestion::kOthersWrote;
+    const bool is_unrelated = compared.position.question == OpenQuestion::kNoPlace && compared.position.is_unmatched &&
+                              !compared.position.has_common_record;
+    if (!end && is_unrelated) {
+      if (evidence.lacks(PositionFinding::kNeverCopied)) return {.needs = PositionFinding::kNeverCopied};
+      if (evidence.never_copied) return {.position = *evidence.never_copied};
+    }
     if (!end || IsBetter(evidence.compared, *end)) return compared;
   }
   return {.position = end->position, .follows_checkpoint = end->follows_checkpoint};
@@ -184,6 +190,10 @@ absl::Status FollowAnswer(const PositionEvidence& evidence, const StartAt& answe
   }
   if (LacksCommonEnd(position.question))
     position.duplicates_max = std::min(asked.end - next, position.target_end.value);
+  const bool has_saved = position.ahead_from < position.target_end || !position.lost_commits.empty();
+  if (position.question == OpenQuestion::kAhead && position.failback && has_saved)
+    position.failback->saved_from =
+        position.lost_commits.empty() ? position.ahead_from : position.lost_commits.front().first_offset;
   position.chosen = position.question == OpenQuestion::kNone ? ChosenPlace::kStart : ChosenPlace::kResume;
   position.source_next = next;
   position.last_epoch = LeaderEpoch{-1};

@@ -157,7 +157,7 @@ asio::awaitable<absl::Status> PositionDecider::GatherAfterKill(const MirroredPar
                                                                PositionEvidence& evidence) {
   absl::StatusOr<std::optional<MirrorPosition>> failback;
   const auto look_up = [&]() -> asio::awaitable<void> {
-    failback = co_await failback_.LookUp(partition, evidence.checkpoint->next.source);
+    failback = co_await failback_.LookUp(partition, evidence.checkpoint);
   };
   TaskGroup beside(tasks_.io());
   beside.Spawn(look_up());
@@ -204,8 +204,7 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
       break;
     }
     case PositionFinding::kFailback: {
-      const Offset noted = checkpoint ? checkpoint->next.source : Offset{};
-      SLIP_CO_ASSIGN_OR_RETURN(evidence.failback, co_await failback_.LookUp(partition, noted));
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.failback, co_await failback_.LookUp(partition, checkpoint));
       break;
     }
     case PositionFinding::kNoted: {
@@ -233,6 +232,11 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
     }
     case PositionFinding::kCompared: {
       SLIP_CO_ASSIGN_OR_RETURN(evidence.compared, co_await CompareLogs(source, uncommitted_source_, from, target, to));
+      break;
+    }
+    case PositionFinding::kNeverCopied: {
+      if (checkpoint) break;
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.never_copied, co_await failback_.LookUpNeverCopied(partition));
       break;
     }
     case PositionFinding::kLastRecords: {

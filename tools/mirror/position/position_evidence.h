@@ -23,6 +23,7 @@ enum class PositionFinding : uint8_t {
   kSameOffsets,      // batches at equal offsets: see same_offsets.h
   kRepaired,         // the tombstones of a repair: see repair_header.h
   kCompared,         // equal records: see position_finder.h
+  kNeverCopied,      // the opposite mirror has checkpoints of the topic, but none of this partition: see failback.h
   kLastRecords,      // whether the source's record before the position is the copy's last one
   kSourceEpoch,      // the leader epoch that the source has now
   kEpochEnd,         // where LastCopiedEpoch ends at the source
@@ -59,7 +60,7 @@ struct PositionEvidence {
   PositionFinding gathered = PositionFinding::kNone;
 
   // Where the copy ends by each method; nullopt: the method cannot tell.
-  std::optional<MirrorPosition> returned, failback, noted, restored, same_offsets, repaired;
+  std::optional<MirrorPosition> returned, failback, noted, restored, same_offsets, repaired, never_copied;
   MirrorPosition compared;
 
   Sameness last_records = Sameness::kUnproved;

@@ -295,6 +295,7 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
     if (!source_end.ok()) co_return source_end.status();
     SLIP_CO_ASSIGN_OR_RETURN(Search found, co_await FindRecords(source, from, tail.records, kPlacesMax));
     search = std::move(found);
+    position.has_common_record = position.has_common_record || search->after_last.has_value();
     // The records were written several times, so a longer row may be there only once.
     if (search->after_row.size() > 1 && !is_last) continue;
     if (search->after_row.empty() && search->after_last && !search->has_holes) {

@@ -19,7 +19,7 @@
 namespace slipstream {
 namespace {
 
-constexpr char kRenamedTopicsFile[] = "renamed-topics";  // in a log dir; each entry is a topic and its other name
+constexpr char kRenamedTopicsFile[] = "renamed-topics";  // in each log dir; an entry is a topic and its other name
 constexpr char kUnprovenDirectory[] = "unproven";
 
 absl::StatusOr<OtherTopicNames> ReadOtherNames(const std::filesystem::path& log_dir) {
@@ -176,6 +176,13 @@ absl::StatusOr<OtherTopicNames> ReadTopicNamesIn(const std::string& cluster_id, 
   return names;
 }
 
+absl::StatusOr<std::optional<std::string>> ReadClusterOfSavedRecords(const std::filesystem::path& log_dir) {
+  if (!SystemFileIo().Exists(log_dir / kRenamedTopicsFile)) return std::nullopt;
+  SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> properties, ReadMetaProperties(SystemFileIo(), log_dir));
+  if (!properties) return std::nullopt;
+  return properties->cluster_id;
+}
+
 asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::Keep(PartitionReader& reader, UncopiedRange range) {
   ++callers_;
   co_await turn_.Take();
@@ -229,7 +236,7 @@ absl::Status UncopiedRecords::NoteOtherName(const std::filesystem::path& log_dir
   OtherTopicNames& names = other_names_[log_dir];
   const std::string& topic = range.partition.topic;
   const auto noted = names.find(topic);
-  if (range.other_name == (noted == names.end() ? topic : noted->second)) return absl::OkStatus();
+  if (noted != names.end() && noted->second == range.other_name) return absl::OkStatus();
   names[topic] = range.other_name;
   std::vector<std::string> entries;
   entries.reserve(names.size());

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,9 @@ using OtherTopicNames = std::map<std::string, std::string>;
 // Returns the names that differ in this cluster: none if the log dir's records came from it, or no failback has written
 // it.
 absl::StatusOr<OtherTopicNames> ReadTopicNamesIn(const std::string& cluster_id, const std::filesystem::path& log_dir);
+
+// Returns the cluster from which a failback has saved the log dir's records; nullopt: it is another log dir.
+absl::StatusOr<std::optional<std::string>> ReadClusterOfSavedRecords(const std::filesystem::path& log_dir);
 
 struct KeptRecords {
   std::filesystem::path log_dir;

@@ -85,7 +85,8 @@ class CheckpointedCopy final : public AuditedCopy {
     TopicFacts* topic;
     int32_t index;
     LogEnds source, copy;
-    bool is_foreign = false;  // the last batch is not the mirror's
+    bool is_foreign = false;   // the last batch is not the mirror's
+    bool is_unproven = false;  // no batch is left to show who has written the records after the checkpoint
 
     TopicPartition name() const { return {topic->copy_name, index}; }
     ExpectedCopy& note() const { return topic->notes.at(index); }
@@ -107,7 +108,10 @@ class CheckpointedCopy final : public AuditedCopy {
         break;
       case AuditCheck::kSource: co_await AskSource(); break;
       case AuditCheck::kSizes: co_await copy.AskSizes(facts_); break;
-      case AuditCheck::kStoredMarks: co_await ReadKeyMarks(); break;
+      case AuditCheck::kStoredMarks:
+        co_await ReadKeyMarks();
+        co_await ReadFailbackNotes();
+        break;
       case AuditCheck::kSourceEpochs: co_await source.AskEpochEnds(facts_); break;
       case AuditCheck::kLastRecords: co_await SearchReplacedEnds(io, copy, checkpoints_, facts_); break;
       case AuditCheck::kGroupPlaces: co_await AskGroupPlaces(); break;
@@ -296,6 +300,34 @@ class CheckpointedCopy final : public AuditedCopy {
       for (auto& [index, note] : topic.notes) note.has_keys_in_doubt = in_doubt.contains({topic.copy_name, index});
   }
 
+  // A cluster that refuses the notes of `produce` has none, so its saved records need an excuse.
+  asio::awaitable<void> ReadFailbackNotes() {
+    const auto has_saved = [](const auto& each) {
+      return each.second.failback && each.second.failback->saved_from >= Offset{0};
+    };
+    NotesOfGroup at_source, at_target;
+    if (std::ranges::any_of(checkpoints_, has_saved)) {
+      NoteStore source(source_admin_), target(target_admin_);
+      at_source = co_await source.Read(ReplayedGroup(target_.metadata().cluster_id), NoteLookup::kIfListed);
+      at_target = co_await target.Read(ReplayedGroup(target_.metadata().cluster_id), NoteLookup::kIfListed);
+    }
+    const auto written_to = [](const NotesOfGroup& read, const TopicPartition& partition) {
+      return read.notes.ok() && read.notes->contains(partition) ? read.notes->at(partition).offset : Offset();
+    };
+
+    for (TopicFacts& topic : facts_.topics) {
+      for (const auto& [index, note] : topic.notes) {
+        const auto checkpoint = checkpoints_.find({topic.copy_name, index});
+        if (checkpoint == checkpoints_.end() || !checkpoint->second.failback) continue;
+        const FailbackNote& back = *checkpoint->second.failback;
+        const Offset written =
+            std::max(written_to(at_source, {topic.name, index}), written_to(at_target, {topic.copy_name, index}));
+        if (back.saved_from >= Offset{0} && written <= back.saved_from) topic.saved_from[index] = back.saved_from;
+        if (back.expired_from < back.expired_to) topic.expired[index] = {back.expired_from, back.expired_to};
+      }
+    }
+  }
+
   bool HasEnded(const TopicFacts& topic) const {
     const auto noted = origins_.find(topic.copy_name);
     return noted != origins_.end() && noted->second.ended.contains(source_.metadata().cluster_id);
@@ -341,6 +373,7 @@ class CheckpointedCopy final : public AuditedCopy {
     const CopiedSince since = CompareWithCheckpoint(stored->second, partition.copy.end, *next);
     partition.is_foreign = since.what != SinceCheckpoint::kCopied && since.what != SinceCheckpoint::kDeleted;
     if (!partition.is_foreign) partition.note().sent_to = partition.copy.end;
+    partition.is_unproven = since.what == SinceCheckpoint::kDeleted;
     if (since.what != SinceCheckpoint::kOthersWrote || (*next)->producer_id >= 0) co_return absl::OkStatus();
 
     const absl::Status compared = co_await CompareLastRecord(target, partition, stored->second.next);
@@ -395,7 +428,9 @@ class CheckpointedCopy final : public AuditedCopy {
   static bool CountToEnd(const Unsettled& partition) {
     ExpectedCopy& note = partition.note();
     const int64_t copied = partition.copy.end - note.position().copy;
-    if (partition.is_longer() || copied <= 0 || copied != partition.source.end - note.position().source) return false;
+    if (partition.is_longer() || partition.is_unproven || copied <= 0 ||
+        copied != partition.source.end - note.position().source)
+      return false;
     note.pairs.insert(note.pairs.begin(), CopyPair{partition.source.end, partition.copy.end});
     return true;
   }

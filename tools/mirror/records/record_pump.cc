@@ -341,9 +341,7 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
   }
   const RecordBatchView header(batch.bytes);
   const auto now = std::chrono::steady_clock::now();
-  NoteSilentTarget(flow, now);
-  target_heard_at_ = now;
-  flow.guard.OnConfirmed(now, /*has_more=*/!flow.unconfirmed.empty());
+  flow.guard.OnConfirmed(now);
   PlaceInRoom(flow, now);
   room_.OnConfirmed(flow, static_cast<int64_t>(sent.bytes), now);
   if (!sent.is_final && !flow.waiting.empty())

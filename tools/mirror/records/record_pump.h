@@ -124,7 +124,6 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
 
   // --- record_pump_outages.cc
   bool MaySend(BatchSender::Partition& sender, WriteGuard::TimePoint now) override;
-  void NoteSilentTarget(const Flow& flow, WriteGuard::TimePoint now);
   Flow* FindAttached(const TopicPartition& source, uint64_t attachment);  // nullptr: it was detached since
   asio::awaitable<void> LookAtTarget(TopicPartition source, uint64_t attachment);
   // Lets the partition write, or detaches it. Returns false if the target must be asked again.
@@ -167,7 +166,6 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   BatchSender sender_;
   PartitionReader target_reader_;  // it connects only after an outage
   TaskGroup looks_;
-  WriteGuard::TimePoint target_heard_at_, target_silent_at_;  // the last response; when an outage was last noticed
   uint64_t attachments_ = 0;
   std::shared_ptr<HeldBytes> in_memory_;  // until the target has confirmed the records
   TargetRoom room_;

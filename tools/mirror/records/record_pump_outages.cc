@@ -46,22 +46,12 @@ bool RecordPump::MaySend(BatchSender::Partition& sender, WriteGuard::TimePoint n
   if (!guards_writes_) return true;
   Flow& flow = *static_cast<Flow*>(BatchSender::Owner(sender));
   if (flow.is_looking) return false;
-  NoteSilentTarget(flow, now);
-  const Cursor& cursor = flow.partition.cursor;
-  const WriteGuard::Sight sight{.source_heard_at = cursor.heard_at(),
-                                .outage_ended_at = std::max(cursor.outage_ended_at(), target_silent_at_),
-                                .has_failed = !BatchSender::LastFailure(sender).ok()};
-  if (flow.late.empty() && flow.guard.TakePass(now, sight)) return true;
+  if (flow.late.empty() && flow.guard.TakePass(now, flow.partition.cursor.heard_at())) return true;
 
   // Batches in flight still move the end. The sender asks again after each response.
   flow.is_looking = BatchSender::InFlight(sender) == 0;
   if (flow.is_looking) looks_.Spawn(LookAtTarget(flow.partition.source, flow.attachment));
   return false;
-}
-
-// The partitions that had nothing to write have been out of sight too.
-void RecordPump::NoteSilentTarget(const Flow& flow, WriteGuard::TimePoint now) {
-  if (now - target_heard_at_ >= kOutageMin && flow.guard.IsOverdue(now)) target_silent_at_ = now;
 }
 
 RecordPump::Flow* RecordPump::FindAttached(const TopicPartition& source, uint64_t attachment) {
@@ -101,8 +91,8 @@ bool RecordPump::TakeLook(Flow& flow, const absl::StatusOr<std::optional<Offset>
     return true;
   }
   if (const std::optional<Offset> end = unexpected_end.value_or(std::nullopt)) {
-    const std::string why = absl::StrCat("after an outage the target's log ends at offset ", end->value, " instead of ",
-                                         partition.target_end.value);
+    const std::string why =
+        absl::StrCat("the target's log ends at offset ", end->value, " instead of ", partition.target_end.value);
     owner_.LookForPosition(
         partition,
         {.why = absl::AbortedError(why), .is_out_of_sequence = *end < partition.target_end, .follows_outage = true});
@@ -119,8 +109,7 @@ bool RecordPump::TakeLook(Flow& flow, const absl::StatusOr<std::optional<Offset>
     return false;
   }
 
-  SLIP_DEBUG("decision", partition.source.ToString(), ": after an outage the target ends as expected");
-  target_heard_at_ = now;
+  SLIP_DEBUG("decision", partition.source.ToString(), ": the target ends as expected");
   flow.is_looking = false;
   flow.guard.OnLooked(asked_at, flow.unconfirmed.size());
   sender_.Release(*partition.sender);

@@ -6,7 +6,16 @@
 
 #include <algorithm>
 
+#include "log/base/nearest.h"
+
 namespace slipstream {
+namespace {
+
+// Vendors have further settings, so only a name that is nearly one of these is refused.
+constexpr absl::string_view kProtectingSettings[] = {"cleanup.policy", "delete.retention.ms", "min.insync.replicas",
+                                                     "retention.bytes", "retention.ms"};
+
+}  // namespace
 
 absl::StatusOr<std::map<std::string, std::string>> ParseTopicConfigs(absl::string_view text) {
   std::map<std::string, std::string> settings;
@@ -24,6 +33,14 @@ absl::StatusOr<std::map<std::string, std::string>> ParseTopicConfigs(absl::strin
     rest = absl::StripLeadingAsciiWhitespace(rest);
     if (value.empty() || (!rest.empty() && !absl::ConsumePrefix(&rest, ",")))
       return absl::InvalidArgumentError(absl::StrCat("the value of ", name, " cannot be read"));
+    if (value.find_first_of("#;\"'") != absl::string_view::npos)
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the value of ", name,
+          " has a comment, a semicolon or a quote; separate settings by commas, and give a comment a line of its own"));
+    for (const absl::string_view meant : kProtectingSettings)
+      if (const size_t distance = EditDistance(name, meant);
+          distance == 1 || (distance == 2 && name.substr(0, 3) == meant.substr(0, 3)))
+        return absl::InvalidArgumentError(absl::StrCat(name, " is no setting of a topic; did you mean ", meant, "?"));
     if (name == "message.timestamp.type")
       return absl::InvalidArgumentError("message.timestamp.type is always CreateTime: copies keep their timestamps");
     settings[std::string(name)] = std::string(value);

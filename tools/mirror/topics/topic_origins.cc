@@ -92,6 +92,7 @@ asio::awaitable<void> TopicOrigins::Look() {
     const ReplicationLoop loop = IsLeftOut(topic) ? ReplicationLoop::kClosed : Watch(topic, note, target->second);
     if (loop != ReplicationLoop::kNone) loops_[topic] = loop;
   }
+  if (!newly_stopped_.empty() && !changes_nothing_) Report(co_await StoreStopped());
   // A run whose only topic is left out says so itself.
   if (left_out_.empty() || (config_.topics.size() == 1 && config_.mirror_maker.source.empty() && !changes_nothing_))
     co_return;
@@ -99,6 +100,18 @@ asio::awaitable<void> TopicOrigins::Look() {
     if (IsLeftOut(topic) && !left_out_before.contains(topic))
       notice_({.severity = NoticeSeverity::kWarning,
                .text = absl::StrCat("source: topic ", topic, " came from the target, and is not copied back")});
+}
+
+// A failback that ends with a question writes no note of origin, and its next run would wait again.
+asio::awaitable<absl::Status> TopicOrigins::StoreStopped() {
+  SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic at_target, co_await ReadTopicNotes(target_groups_, /*only_listed=*/false));
+  StoredNotes notes;
+  for (const std::string& topic : std::exchange(newly_stopped_, {})) {
+    at_target[topic].stopped = NoteOf(topic).stopped;
+    notes[{topic, 0}].text = PrintNote(at_target[topic]);
+  }
+  const WrittenNotes written = co_await target_notes_.Write(kOriginsGroup, std::move(notes));
+  co_return written.status();
 }
 
 bool TopicOrigins::GoesBack(const std::string& topic, const TopicNote& note) const {
@@ -118,7 +131,10 @@ ReplicationLoop TopicOrigins::Watch(const std::string& topic, const TopicNote& n
   const auto ours = at_target_.find(copy);
   const bool is_known = ours != at_target_.end() && ours->second.stopped == last_sign;
   const bool has_ended = note.ended.contains(target_.cluster_id) && GoesBack(topic, note);
-  if (has_ended || is_known || now - sign.seen_at >= kMirrorIsRunning) {
+  const bool has_waited = now - sign.seen_at >= kMirrorIsRunning;
+  const bool is_long_ago = !sign.has_changed && Now() - last_sign >= kMirrorMayStillRun;
+  if (has_waited && !has_ended && !is_known && target_.topics.contains(copy)) newly_stopped_.insert(copy);
+  if (has_ended || is_known || has_waited || is_long_ago) {
     at_target_[copy].stopped = last_sign;  // for the next Store
     return ReplicationLoop::kNone;
   }

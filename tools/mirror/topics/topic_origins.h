@@ -96,6 +96,7 @@ class TopicOrigins {
   // Returns true if a topic that came from the target would be copied into the one that it came from.
   bool GoesBack(const std::string& topic, const TopicNote& note) const;
   // `has_ended`: this mirror has.
+  asio::awaitable<absl::Status> StoreStopped();
   asio::awaitable<absl::Status> Commit(const MirroredTopics& topics, bool has_ended);
   ReplicationLoop Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
   // The first time it tries again for up to 10 seconds while the cluster is not ready. Both outlive the call.
@@ -117,9 +118,10 @@ class TopicOrigins {
     std::chrono::steady_clock::time_point seen_at;
     bool has_changed = false;
   };
-  std::map<std::string, Sign> signs_;  // by the source's topics
-  NotesByTopic stored_;                // by the target's topics
-  std::set<std::string> newly_given_;  // topics whose given settings this run has changed, and not stored yet
+  std::map<std::string, Sign> signs_;    // by the source's topics
+  NotesByTopic stored_;                  // by the target's topics
+  std::set<std::string> newly_given_;    // topics whose given settings this run has changed, and not stored yet
+  std::set<std::string> newly_stopped_;  // topics whose opposite mirror this run has waited for
   std::map<std::string, Redundancy> newly_created_;  // likewise
   std::chrono::steady_clock::time_point store_at_;   // next, if nothing changes
   bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;

@@ -138,12 +138,12 @@ absl::StatusOr<std::vector<CreatableTopic>> TopicSync::PlanCreations(
   return wanted;
 }
 
-void TopicSync::AskForRedundancy(Redundancy source, const DescribedSettings& defaults, CreatableTopic& topic) const {
-  const AskedRedundancy asked = ChooseRedundancy(
-      {.source = source,
-       .target_default = {NumberIn(defaults, kDefaultReplicasSetting), NumberIn(defaults, kMinIsrSetting)},
-       .target_brokers = std::ssize(target_.metadata().brokers),
-       .chosen_replicas = config_.replication_factor});
+void TopicSync::AskForRedundancy(Redundancy source, const DescribedSettings& defaults, CreatableTopic& topic) {
+  target_default_ = {NumberIn(defaults, kDefaultReplicasSetting), NumberIn(defaults, kMinIsrSetting)};
+  const AskedRedundancy asked = ChooseRedundancy({.source = source,
+                                                  .target_default = target_default_,
+                                                  .target_brokers = std::ssize(target_.metadata().brokers),
+                                                  .chosen_replicas = config_.replication_factor});
   topic.replication_factor = asked.replicas.value_or(TopicEnsurer::kDefaultReplicas);
 
   const bool is_chosen = std::ranges::contains(topic.configs, kMinIsrSetting, &CreatableTopicConfig::name);
@@ -172,7 +172,8 @@ asio::awaitable<absl::StatusOr<std::vector<CreatableTopic>>> TopicSync::FitToPol
 }
 
 void TopicSync::OnCreated(const CreatableTopic& topic) {
-  Created& created = created_[topic.name] = {.settings = {}, .redundancy = {.replicas = topic.replication_factor}};
+  Created& created = created_[topic.name] = {.settings = {}, .redundancy = target_default_};
+  if (topic.replication_factor > 0) created.redundancy.replicas = topic.replication_factor;
   for (const auto& setting : topic.configs) {
     if (DecidesAboutDeletion(setting.name)) created.settings[setting.name] = setting.value;
     if (int64_t min_isr = 0; setting.name == kMinIsrSetting && absl::SimpleAtoi(setting.value.value_or(""), &min_isr))

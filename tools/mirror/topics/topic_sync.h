@@ -62,7 +62,7 @@ class TopicSync {
                                                             const DescribedSettings& defaults,
                                                             const ReplicaCounts& at_source,
                                                             const MirroredTopics& topics);
-  void AskForRedundancy(Redundancy source, const DescribedSettings& defaults, CreatableTopic& topic) const;
+  void AskForRedundancy(Redundancy source, const DescribedSettings& defaults, CreatableTopic& topic);
   asio::awaitable<absl::StatusOr<std::vector<CreatableTopic>>> FitToPolicy(std::vector<CreatableTopic> wanted,
                                                                            const DescribedSettings& defaults);
   void OnCreated(const CreatableTopic& topic);
@@ -77,6 +77,7 @@ class TopicSync {
   Admin& source_;
   Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
+  Redundancy target_default_;  // when the last topic was planned
   TopicEnsurer ensurer_{target_};
   std::map<std::string, Created> created_;                     // topics of the target
   std::optional<DescribedSettings> defaults_while_throttled_;  // of new topics at the target

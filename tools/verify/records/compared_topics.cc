@@ -134,6 +134,17 @@ const MirrorCheckpoint* ComparedTopics::FindCheckpoint(const TopicPartition& par
   return is_valid ? &checkpoint : nullptr;
 }
 
+std::optional<Difference> ComparedTopics::FindGap(const TopicPartition& partition, const PartitionBounds& of_a,
+                                                  const PartitionBounds& of_b) const {
+  const MirrorCheckpoint* const checkpoint = FindCheckpoint(partition);
+  // Records after the checkpoint may have filled the gap, and an empty copy begins wherever its source does.
+  if (checkpoint == nullptr || checkpoint->next.target != of_b.end || of_b.end == Offset{0} ||
+      checkpoint->next.source >= of_a.start)
+    return std::nullopt;
+  return Difference{partition, checkpoint->next.source, "end", absl::StrCat("begins at ", of_a.start.value),
+                    absl::StrCat("has only its records before ", checkpoint->next.source.value)};
+}
+
 // An empty copy has no record that shows how far it is. But each of its offsets has taken at least one of the source.
 Offset ComparedTopics::CopiedTo(const TopicPartition& partition, const PartitionBounds& of_b) const {
   const MirrorCheckpoint* const checkpoint = FindCheckpoint(partition);

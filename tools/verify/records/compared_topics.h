@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "audit/batch_difference.h"
 #include "session/admin/admin.h"
 #include "tools/mirror/position/checkpoint_store.h"
 #include "tools/verify/compared_cluster.h"
@@ -42,6 +43,9 @@ class ComparedTopics {
 
   bool IsCompacted(const std::string& topic) const { return compacted_.contains(topic); }        // on either side
   bool KeepsAllKeys(const std::string& topic) const { return only_compacted_.contains(topic); }  // in A
+  // Returns a difference if A has deleted records that the mirror has not copied.
+  std::optional<Difference> FindGap(const TopicPartition& partition, const PartitionBounds& of_a,
+                                    const PartitionBounds& of_b) const;
   // Returns an offset of A that the copy has reached; 0: none is known. `of_b`: the bounds of the copy.
   Offset CopiedTo(const TopicPartition& partition, const PartitionBounds& of_b) const;
 

@@ -118,6 +118,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(To
   PartitionBounds of_a, of_b;
   SLIP_CO_RETURN_IF_ERROR(co_await a_.Begin(in_a, ComparedCluster::TimePoint(), of_a));
   SLIP_CO_RETURN_IF_ERROR(co_await b_.Begin(in_b, of_a.received_at, of_b));  // an earlier end would look like a lag
+  if (auto gap = topics_.FindGap(in_a, of_a, of_b)) co_return gap;
   const size_t keys_max = std::max(KeyTable::DefaultKeys() / threads, kKeysOfThreadMin);
   CatchUpWait wait(lag_, in_a);
   InterruptibleSleep sleep(co_await asio::this_coro::executor);

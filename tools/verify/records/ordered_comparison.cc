@@ -122,6 +122,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> OrderedComparison::Ru
   RecordStream a(a_, in_a), b(b_, in_b);
   SLIP_CO_RETURN_IF_ERROR(co_await a.Begin(ComparedCluster::TimePoint()));
   SLIP_CO_RETURN_IF_ERROR(co_await b.Begin(a.end_known_at()));  // an earlier end of B would look like a lag
+  if (auto gap = topics_.FindGap(in_a, a.bounds(), b.bounds())) co_return gap;
   for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(kRowLength));
   OlderRecords older{.partition = in_a, .from = a.records().empty() ? a.start() : a.records().front().offset};
   if (b.records().empty() && b.start() > Offset{0}) {
