@@ -198,15 +198,6 @@ bool CopyCheck::has_all() const {
                       [this](const Written& written) { return IsMissing(written); });
 }
 
-bool CopyCheck::LacksRecordsOfBefore(Timestamp time) const {
-  // A record becomes readable when the last transaction that began before it has ended.
-  for (const Written& written : written_) {
-    if (written.fate == Fate::kOpen || written.committed_at >= time) return false;
-    if (IsMissing(written) && written.last_copy < 0) return true;
-  }
-  return false;
-}
-
 Offset CopyCheck::copied_to() const { return next_ == 0 ? Offset{0} : written_[next_ - 1].record.offset + 1; }
 
 int64_t CopyCheck::CountUncopied(Offset read, Offset end) const {

@@ -55,7 +55,6 @@ class CopyCheck {
   void CheckCompleteUntil(Timestamp time);
 
   bool has_all() const;
-  bool LacksRecordsOfBefore(Timestamp time) const;  // committed then, and no open transaction hides them
   // Returns false if neither a checkpoint nor the source's records show where the copy ends. `ends_late`: a dead
   // mirror's request has outdated the checkpoint.
   bool CanBePlaced(bool ends_late) const;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <regex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "log/base/clock.h"
@@ -17,15 +18,11 @@ namespace {
 
 constexpr std::chrono::seconds kPromisedOutage{5};  // after a shorter one a mirror need not look
 constexpr std::chrono::seconds kCalmCopying{12};
-// Only a mirror that has something to write notices the target's outage. This is long enough to have fetched it.
-constexpr std::chrono::seconds kAwaitedRecordAge{11}, kAwaitedRecordMax{30};
 constexpr int64_t kMovedProducerId = 500;
 
 struct Outage {
   SimNetwork::Reach source = SimNetwork::Reach::kOpen, target = SimNetwork::Reach::kOpen;
   bool is_frozen = false;
-
-  bool is_of_target_alone() const { return source == SimNetwork::Reach::kOpen && !is_frozen; }
 };
 
 class FailoverSimulation {
@@ -53,7 +50,9 @@ class FailoverSimulation {
   struct WatchedLog {
     std::optional<TimePoint> moved_at;  // the first record of a producer that has moved
     TimePoint asked_at;                 // when the mirror last learned the end before that
-    uint64_t ends_asked = 0;
+    TimePoint appended_at;              // the mirror's last batch
+    bool has_looked = false;            // since that batch, after the first search
+    uint64_t needless_looks = 0;
     std::vector<OffsetRange> late;  // the mirror's batches after that record
   };
 
@@ -67,12 +66,17 @@ class FailoverSimulation {
 
   void OnEndAsked(int32_t log) {
     WatchedLog& watched = Watched(log);
-    ++watched.ends_asked;
-    if (!watched.moved_at) watched.asked_at = std::chrono::steady_clock::now();
+    const TimePoint now = std::chrono::steady_clock::now();
+    const bool has_looked = std::exchange(watched.has_looked, PartitionOf(log).state() == MirrorState::kRunning);
+    if (has_looked || now - watched.appended_at < kPromisedOutage) ++watched.needless_looks;
+    if (!watched.moved_at) watched.asked_at = now;
+    world_.trace().Tell("the mirror asks for the end of ", NameOf(log));
   }
 
   void OnAppended(int32_t log, OffsetRange offsets) {
     WatchedLog& watched = Watched(log);
+    watched.appended_at = std::chrono::steady_clock::now();
+    watched.has_looked = false;
     if (!watched.moved_at) return;
     watched.late.push_back(offsets);
     const TimePoint sent_at = world_.network().arrival().sent_at;
@@ -115,8 +119,8 @@ class FailoverSimulation {
       const bool has_searched = partition.state() != MirrorState::kRunning || partition.since() >= began_at;
       // After an election a partition may wait this long for the next refresh of the metadata.
       if (has_searched || options_.common.elect_every.count() > 0) continue;
-      if (Watched(log).ends_asked != before[static_cast<size_t>(log)].ends_asked)
-        world_.trace().Report("STEADY", absl::StrCat(NameOf(log), ": the mirror asks for its end without an outage"));
+      if (Watched(log).needless_looks != before[static_cast<size_t>(log)].needless_looks)
+        world_.trace().Report("STEADY", absl::StrCat(NameOf(log), ": the mirror asks for an end that it knows"));
     }
   }
 
@@ -144,9 +148,8 @@ class FailoverSimulation {
     if (fails_over) {
       co_await world_.Sleep(kPromisedOutage + world_.random().WaitUpTo(options_.outage_max / 4));
       for (int32_t log = 0; log < options_.common.partitions; ++log) {
-        const auto give_up_at = world_.now() + kAwaitedRecordMax;
-        while (!MayMove(log, outage) && world_.now() < give_up_at) co_await world_.Sleep(kLookForEnd);
-        if (MayMove(log, outage)) producers_.Spawn(ProduceAtTarget(log));
+        const bool is_copy = TargetLog(log).end() != Offset{0};
+        if (is_copy) producers_.Spawn(ProduceAtTarget(log));
       }
     }
     co_await world_.Sleep(world_.random().WaitUpTo(options_.outage_max) + kLookForEnd);
@@ -157,12 +160,6 @@ class FailoverSimulation {
       co_await world_.Sleep(world_.random().WaitUpTo(options_.outage_max));
     }
     Apply({});
-  }
-
-  bool MayMove(int32_t log, const Outage& outage) {
-    if (TargetLog(log).end() == Offset{0}) return false;  // it is no copy yet
-    const Timestamp fetched_by{SystemClock().WallTime().value - std::chrono::milliseconds(kAwaitedRecordAge).count()};
-    return !outage.is_of_target_alone() || world_.CheckOf(log).LacksRecordsOfBefore(fetched_by);
   }
 
   asio::awaitable<void> ProduceAtTarget(int32_t log) {

@@ -155,7 +155,10 @@ class FailbackTest(TwoLeadersTestCase):
         self.assertIn("orders-0 has records that were never copied: 1 transaction that only the target has committed "
                       "(producer 7 from offset 0). ", self.mirror(expected=EXIT_RUNTIME).stderr)
         self.gate(EXIT_DIVERGENCE, self.source, self.target)
-        self.mirror("--start-at", "common-end")
+        run = self.mirror("--start-at", "common-end")
+        self.assertIn("the records that the failback has saved", self.gate(EXIT_DIVERGENCE, self.source, self.target))
+        self.replay(run)
+        self.mirror()
         self.assertRegex(self.gate(EXIT_DONE, self.source, self.target), "accepted +partition orders-0")
         self.gate(EXIT_DIVERGENCE, self.target, self.source)
 
