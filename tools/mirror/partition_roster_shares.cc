@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "log/base/status.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/partition_roster.h"
 
 namespace slipstream {

@@ -35,7 +35,8 @@ class SharedProducerIdsTest(LinkTestCase):
         for topic, flags in ("all", ()), ("wave", ("--topic", "wave")), ("failover", ("--without-source",)):
             with self.subTest(topic):
                 config, link, ids = self.copy_with_shared_ids(topic)
-                self.assertIn("ended 1 partition with empty batches", self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, *flags).stdout)
+                promoted = self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, *flags)
+                self.assertIn("ended 1 partition with empty batches", promoted.stdout)
                 self.assertEqual(link.wait(60), EXIT_DONE, str(link))
                 sides = f"kafka://{self.cluster.bootstrap}/{topic}", f"kafka://{self.target.bootstrap}/{topic}"
                 self.check(EXIT_DONE, "verify", *sides)

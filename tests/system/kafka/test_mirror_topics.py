@@ -197,7 +197,8 @@ class FormerMembersTest(MirrorTestCase):
         self.mirror("sunk")
         self.target.driver.read_in_group("sunk", "connect-s3", 5)
         self.target.driver.commit_offset("sunk", "connect-s3", 15)  # as Kafka Connect commits
-        for offset, groups, expected, there in (60, "connect-.*", EXIT_DIVERGENCE, 15), (60, "connect-s3", EXIT_DONE, 60), (70, "connect-.*", EXIT_DONE, 70):
+        rounds = (60, "connect-.*", EXIT_DIVERGENCE, 15), (60, "connect-s3", EXIT_DONE, 60), (70, "connect-.*", EXIT_DONE, 70)
+        for offset, groups, expected, there in rounds:
             self.driver.commit_offset("sunk", "connect-s3", offset)
             self.mirror("sunk", extra=("--group", groups), expected=expected)
             self.assertEqual(self.target.driver.committed_offset("sunk", "connect-s3"), there)
@@ -226,7 +227,8 @@ class RevokedAclsTest(MirrorTestCase):
         self.copy("cards", "granted-here", "leaves", "stays")
         for reader in "granted-here", "leaves":
             self.driver.revoke_read("cards", f"User:{reader}")
-        self.assertIn("removed ACLs that the source has revoked: ALLOW READ on topic cards for User:leaves", self.mirror("cards", extra=("--acls",)).output)
+        self.assertIn("removed ACLs that the source has revoked: ALLOW READ on topic cards for User:leaves",
+                      self.mirror("cards", extra=("--acls",)).output)
         self.assertEqual(self.readers("cards"), ["granted-here", "stays"])
 
     def test_the_last_acl_stays_and_fails_the_audit(self):

@@ -105,7 +105,8 @@ def batches_are_built_for_each_fetch(scene):
     scene.start()
 
 
-@row(8, all_continue("abcdefg"), verify=replace(SAME_RECORDS, does="reports the copy as behind", says="behind", flags=["--records", "--max-lag", "2"]))
+@row(8, all_continue("abcdefg"), verify=replace(SAME_RECORDS, does="reports the copy as behind", says="behind",
+                                                flags=["--records", "--max-lag", "2"]))
 def batch_overlaps_the_copy(scene):
     scene.copy(release="2.4")
     scene.source.serve(log("abc") + batch(3, "defg"))

@@ -76,7 +76,8 @@ class RepairKeysTest(TwoLeadersTestCase):
 
     def test_follow_fails_until_its_keys_are_accepted(self):
         self.miss_tombstones()
-        follow = "follow", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--log-dir", self.work / "keys", "--until", "caught-up"
+        follow = ("follow", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--log-dir", self.work / "keys",
+                  "--until", "caught-up")
         for _ in range(2):  # the first copy takes longer than delete.retention.ms too
             self.check(EXIT_DONE, *follow, *ACCEPT)
         self.delete_unseen(KEPT[1:3])

@@ -17,7 +17,7 @@
 #include "tools/cli/doctor/move_checks.h"
 #include "tools/cli/doctor/schema_checks.h"
 #include "tools/copies/topic_creation.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/plan/advice.h"
 #include "tools/mirror/plan/copy_forecast.h"
 #include "tools/mirror/plan/migration_plan.h"

@@ -9,7 +9,7 @@
 #include "log/base/wording.h"
 #include "session/client/retries.h"
 #include "tools/link/promote/cut_over.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 
 namespace slipstream {
 namespace {

@@ -13,8 +13,8 @@
 #include "session/admin/request_parts.h"
 #include "session/wire/entry_of.h"
 #include "tools/copies/notes/note_store.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/groups/commit_rules.h"
-#include "tools/mirror/groups/group_rules.h"
 #include "tools/mirror/groups/offset_meaning.h"
 
 namespace slipstream {

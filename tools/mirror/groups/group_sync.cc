@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "log/base/status.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/groups/rewinds.h"
 #include "tools/mirror/kafka_tools.h"
 

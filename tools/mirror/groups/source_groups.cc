@@ -7,7 +7,7 @@
 #include "audit/missed_groups.h"
 #include "fetcher/client/selection.h"
 #include "session/admin/ask_at_once.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/selection_warnings.h"
 
 namespace slipstream {

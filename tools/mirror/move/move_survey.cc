@@ -22,7 +22,7 @@
 #include "session/admin/ask_at_once.h"
 #include "session/client/retries.h"
 #include "session/wire/error_status.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/move/move_steps.h"
 #include "tools/mirror/move/returning_offsets.h"
 #include "tools/mirror/plan/target_trial.h"

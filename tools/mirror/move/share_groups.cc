@@ -11,7 +11,7 @@
 #include "log/base/status.h"
 #include "session/admin/ask_at_once.h"
 #include "session/wire/messages/describe_share_group_offsets.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 
 namespace slipstream {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "log/deletion_settings.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/plan/advice.h"
 #include "tools/mirror/selection_warnings.h"
 

@@ -8,7 +8,7 @@
 
 #include "fetcher/client/selection.h"
 #include "session/admin/ask_at_once.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 
 namespace slipstream {
 namespace {

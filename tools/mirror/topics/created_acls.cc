@@ -7,7 +7,7 @@
 #include "log/base/status.h"
 #include "session/admin/topic_facts.h"
 #include "tools/copies/notes/note_store.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 
 namespace slipstream {
 

@@ -7,7 +7,7 @@
 #include "session/admin/ask_at_once.h"
 #include "session/client/client_warnings.h"
 #include "session/client/cluster_client.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/verify/gate/audited_side.h"
 
 namespace slipstream {

@@ -20,7 +20,7 @@
 #include "tools/common/exit_code.h"
 #include "tools/common/run_main.h"
 #include "tools/link/topics/source_settings.h"
-#include "tools/mirror/groups/group_rules.h"
+#include "tools/mirror/group_rules.h"
 #include "tools/mirror/move/move_survey.h"
 #include "tools/mirror/move/share_groups.h"
 #include "tools/mirror/proof/asked_copy.h"

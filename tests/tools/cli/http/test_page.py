@@ -233,7 +233,8 @@ class PageTest(ProgramTestCase):
         reason = f"it is ahead at the target; unless its consumers have moved there, run {command}"
         problem = {"verdict": "warning", "name": "group-ahead", "cause": "A group is ahead.", "remedy": "Delete its offsets.", "reason": reason,
                    "partitions": 0, "groups": 1, "names": ["a"]}
-        status = {"groups": [AHEAD[0] | {"reason": reason}], "audits": [AUDIT_OF_AHEAD], "health": {"verdict": "warning", "since": SINCE, "problems": [problem]}}
+        status = {"groups": [AHEAD[0] | {"reason": reason}], "audits": [AUDIT_OF_AHEAD],
+                  "health": {"verdict": "warning", "since": SINCE, "problems": [problem]}}
         self.assertEqual(self.shown_for(status, "[...document.querySelectorAll('pre')].map(block => block.textContent)"), [command])
         text = self.shown_for(status, "document.body.innerText")
         self.assertEqual((text.count("elete its offsets."), text.count("delete their offsets"), text.count("--delete-offsets")), (1, 0, 1))
