@@ -49,6 +49,7 @@ slipstream_seeds(sim_mirror_seeds 20 150 slipstream-mirror-sim)
 slipstream_seeds(sim_mirror_sharing_seeds 10 30 slipstream-mirror-sim --sharing)
 slipstream_seeds(sim_mirror_rewinds_seeds 10 60 slipstream-mirror-sim --rewinds)
 slipstream_seeds(sim_mirror_failover_seeds 10 100 slipstream-mirror-sim --failover)
+slipstream_seeds(sim_mirror_failback_seeds 10 100 slipstream-mirror-sim --failback)
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
 # The target has deleted all records, and a dead mirror's late batch was among them.

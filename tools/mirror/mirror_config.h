@@ -23,6 +23,9 @@
 
 namespace slipstream {
 
+class FileIo;
+class IoQueue;
+
 struct MirroredCluster {
   std::vector<Endpoint> bootstrap;
   ClientConfig client;
@@ -125,6 +128,8 @@ struct MirrorConfig {
   // Topics of which the user says that the target has the copy, so that `purged` and `repaired_keys` may delete there.
   TopicPatterns confirmed_copies;
   std::string uncopied_dir = "uncopied";  // where records are kept that only the target has, after a failover
+  FileIo* uncopied_io = nullptr;          // nullptr: the system's files
+  IoQueue* uncopied_queue = nullptr;      // nullptr: the disk threads
   int16_t replication_factor = -1;        // of new topics; -1: the target's default
   MirrorIntervals intervals;
   bool waits_for_clusters = false;  // at the start, without end; else a cluster that does not respond ends the run

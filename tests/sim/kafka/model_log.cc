@@ -97,6 +97,23 @@ void ModelLog::TruncateTo(Offset offset) {
   *this = std::move(kept);
 }
 
+void ModelLog::LoseEnd(Offset offset) {
+  ModelLog kept;
+  kept.start_ = kept.end_ = start_;
+  for (Batch& batch : batches_) {
+    if (batch.view().next_offset() > offset) break;
+    kept.end_ = batch.view().base_offset();
+    kept.Add(std::move(batch.bytes));
+  }
+  kept.epochs_ = epochs_;
+  for (auto& [epoch, first] : kept.epochs_) first = std::min(first, kept.end_);
+  for (auto& [id, producer] : producers_) {
+    std::erase_if(producer.last, [&](const Written& written) { return written.offset >= kept.end_; });
+    if (!producer.last.empty()) kept.producers_[id] = producer;
+  }
+  *this = std::move(kept);
+}
+
 void ModelLog::Append(const std::vector<ModelRecord>& records, const WhoWrites& who, Compression compression) {
   RecordBatchWriter writer({.base_offset = end_,
                             .partition_leader_epoch = leader_epoch(),

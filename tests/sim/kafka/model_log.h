@@ -65,6 +65,9 @@ class ModelLog {
   void Add(std::vector<std::byte> bytes);
   // Truncates to `offset`, or to the batch boundary below it. REQUIRES: nothing but Add has changed the log.
   void TruncateTo(Offset offset);
+  // Loses the batches that end after `offset`, as the only broker does in a power cut. The leader epoch stays.
+  // REQUIRES: `offset` is not below the end of the first batch, unless the log starts at 0.
+  void LoseEnd(Offset offset);
 
   // Appends what the model's own clients and coordinators write.
   void Append(const std::vector<ModelRecord>& records, const WhoWrites& who, Compression compression);

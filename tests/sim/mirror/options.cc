@@ -203,4 +203,39 @@ std::string FailoverOptions::ToString() const {
                       has_common_end ? ", --start-at common-end" : "");
 }
 
+FailbackOptions FailbackOptions::Draw(uint64_t seed) {
+  Random random(~seed);
+  FailbackOptions o;
+  MirrorOptions& common = o.common = MirrorOptions::Draw(seed);
+  common.topics = 1;
+  common.partitions = static_cast<int32_t>(random.Between(1, 3));
+  common.quiet_partitions = common.repeated_rows = 0;
+  common.tombstones = common.repairs = common.withheld = {0, 1};
+  common.pause_every = Ms(0);
+  common.produce_every = Ms(random.Between(100, 1000));
+  common.look_for_records_every = Ms(200);
+  common.source_age = Age::kNew;
+  common.watches_loss = false;
+  o.cycles = static_cast<int32_t>(random.Between(1, 3));
+  o.copying_max = Ms(random.Between(1000, 20'000));
+  o.old_source_crashes = Sometimes(random, 1, 2);
+  o.standby_crashes = Sometimes(random, 1, 2);
+  o.old_source_expires = Sometimes(random, 1, 4);
+  o.standby_expires = Sometimes(random, 1, 4);
+  o.writes_after_return = Sometimes(random, 1, 2);
+  o.lost_max = static_cast<int32_t>(random.Between(1, 200));
+  o.written_max = static_cast<int32_t>(random.Between(1, 40));
+  o.adds_partition = common.partitions > 1 && random.Chance({1, 3});
+  return o;
+}
+
+std::string FailbackOptions::ToString() const {
+  return absl::StrCat(common.ToString(), ", failovers ", cycles, ", each within ", copying_max.count(),
+                      " ms, crashes of the old source ", Text(old_source_crashes), " and of the standby ",
+                      Text(standby_crashes), " lose up to ", lost_max, " offsets, records expire in the old source ",
+                      Text(old_source_expires), " and in the standby ", Text(standby_expires),
+                      ", writes after the return ", Text(writes_after_return), ", up to ", written_max, " batches",
+                      adds_partition ? ", a partition is added late" : "");
+}
+
 }  // namespace slipstream::mirror_sim

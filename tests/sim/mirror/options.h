@@ -117,4 +117,22 @@ struct FailoverOptions {
   std::string ToString() const;
 };
 
+// Failovers, after each of which the mirror is reversed as the guide says.
+struct FailbackOptions {
+  using Ms = std::chrono::milliseconds;
+
+  MirrorOptions common;
+  int32_t cycles = 1;
+  Ms copying_max{10'000};  // before each failover
+  // Each is drawn for each partition and failover.
+  Ratio old_source_crashes{0, 1}, standby_crashes{0, 1};  // and loses the end of its log
+  Ratio old_source_expires{0, 1}, standby_expires{0, 1};  // before the failback
+  Ratio writes_after_return{0, 1};                        // a producer that nobody has kept away from the old source
+  int32_t lost_max = 50, written_max = 20;                // offsets in a crash; batches while no mirror runs
+  bool adds_partition = false;                            // just before the first failover
+
+  static FailbackOptions Draw(uint64_t seed);
+  std::string ToString() const;
+};
+
 }  // namespace slipstream::mirror_sim

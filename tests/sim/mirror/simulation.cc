@@ -117,6 +117,8 @@ void Outcome::Add(const Outcome& other) {
   undecidable += other.undecidable;
   failovers += other.failovers;
   late_batches += other.late_batches;
+  failbacks += other.failbacks;
+  saved += other.saved;
   events += other.events;
   hash = hash * 31 + other.hash;
 }
@@ -124,7 +126,9 @@ void Outcome::Add(const Outcome& other) {
 std::string Outcome::ToString() const {
   const std::string late =
       failovers == 0 ? "" : absl::StrCat(failovers, " partitions failed over, ", late_batches, " late batches, ");
-  return absl::StrCat(late, records, " records, ", doubles, " doubled, ", repaired, " keys repaired, ", mirrors,
+  const std::string back =
+      failbacks == 0 ? "" : absl::StrCat(failbacks, " partitions failed back, ", saved, " records saved, ");
+  return absl::StrCat(late, back, records, " records, ", doubles, " doubled, ", repaired, " keys repaired, ", mirrors,
                       " mirrors, ", kills, " killed, ", undecidable, " undecidable, ", events, " events, hash ",
                       absl::Hex(hash));
 }

@@ -13,6 +13,7 @@ struct Outcome {
   uint64_t hash = 0, events = 0;  // INV-28: the same seed and build give the same hash
   uint64_t records = 0, doubles = 0, repaired = 0, mirrors = 0, kills = 0, undecidable = 0;
   uint64_t failovers = 0, late_batches = 0;  // partitions whose producers have moved; the mirror's batches after theirs
+  uint64_t failbacks = 0, saved = 0;         // partitions; their records that were never copied
   std::chrono::milliseconds virtual_time{0};
 
   void Add(const Outcome& other);  // its numbers
@@ -26,5 +27,7 @@ Outcome SimulateSharing(uint64_t seed, const SharingOptions& options, bool echo 
 Outcome SimulateRewinds(uint64_t seed, const RewindOptions& options, bool echo = false);
 // One mirror outlives outages and pauses. During the last one producers move to the target.
 Outcome SimulateFailover(uint64_t seed, const FailoverOptions& options, bool echo = false);
+// Clusters crash, and records expire. After each failover the mirror is reversed.
+Outcome SimulateFailback(uint64_t seed, const FailbackOptions& options, bool echo = false);
 
 }  // namespace slipstream::mirror_sim

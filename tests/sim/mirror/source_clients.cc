@@ -11,7 +11,6 @@
 namespace slipstream::mirror_sim {
 namespace {
 
-constexpr int64_t kTransactionalProducers = 3;
 constexpr std::chrono::milliseconds kOld = std::chrono::hours(24 * 30);
 constexpr std::chrono::milliseconds kWakeEvery{400};  // one of the quiet partitions
 constexpr int64_t kWakingWritesMax = 20;

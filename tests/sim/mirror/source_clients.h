@@ -14,6 +14,7 @@ namespace slipstream::mirror_sim {
 
 inline constexpr char kReaders[] = "readers";  // a group at the source
 inline constexpr char kCheckpoints[] = "slipstream-mirror-positions.source.target";
+inline constexpr int64_t kTransactionalProducers = 3;
 
 class SourceClients {
  public:

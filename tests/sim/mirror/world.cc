@@ -45,7 +45,7 @@ World::World(uint64_t seed, const MirrorOptions& options, bool echo)
 
 Outcome World::Run(asio::awaitable<void> story, Observers observers) {
   observers_ = std::move(observers);
-  clients_->Start();
+  if (!observers_.has_own_records) clients_->Start();
   tasks_.Spawn(RunAndEnd(std::move(story)));
   while (!is_over_ && machines_.empty()) io_.run_one();
   for (std::vector<asio::io_context*> awake; !is_over_; awake.clear()) {
@@ -87,6 +87,9 @@ ModelCluster::Events World::SourceEvents() {
   return {.on_produced = [](int32_t, ByteSpan, const ModelLog::Appended&) {},
           .on_committed =
               [this](const std::string& group, int32_t log, const GroupOffset& offset) {
+                if (observers_.has_own_records)
+                  trace_.Tell("group ", group, " of the source's ", source_.NameOf(log).ToString(), " ",
+                              offset.metadata);
                 if (observers_.on_committed) observers_.on_committed(group, log, offset.offset);
               }};
 }
@@ -131,7 +134,7 @@ bool World::IsRequestLate(int32_t log) const {
 void World::OnAppended(int32_t log, ByteSpan batch, const ModelLog::Appended& appended) {
   ++writes_;
   const bool is_late = IsRequestLate(log), was_late = std::exchange(ends_late_[log], is_late);
-  if (trace_.violation()) return;
+  if (trace_.violation() || observers_.has_own_records) return;
   CheckOf(log).OnProduced(batch, appended);
   const bool follows_late_with_a_jump = was_late && RecordBatchView(batch).base_sequence() == 0 && trace_.violation() &&
                                         trace_.violation()->rule != "ALL";
@@ -143,7 +146,7 @@ void World::OnAppended(int32_t log, ByteSpan batch, const ModelLog::Appended& ap
 
 // Late requests may also arrive between the next mirror's search and its checkpoint.
 void World::OnCheckpointStored(int32_t log, const MirrorCheckpoint& checkpoint) {
-  if (trace_.violation()) return;
+  if (trace_.violation() || observers_.has_own_records) return;
   CheckOf(log).OnCheckpointStored(checkpoint, IsRequestLate(log));
   is_undecidable_ = trace_.violation() && ends_late_[log];
 }
@@ -152,7 +155,7 @@ void World::OnNotice(Process& process, const FollowNotice& notice) {
   trace_.Tell("mirror ", process.number, ": ", notice.text);
   if (absl::StrContains(notice.text, "repaired: removed")) ++process.repaired;
   for (const TopicPartition& name : notice.partitions)
-    if (SaysNoPlace(notice, name)) OnNoPlace(name);
+    if (!observers_.has_own_records && SaysNoPlace(notice, name)) OnNoPlace(name);
   if (observers_.on_notice && process.is_alive()) observers_.on_notice(process, notice);
 }
 
@@ -184,7 +187,7 @@ MirrorConfig World::BasicConfig() const {
   return config;
 }
 
-Process& World::Start(MirrorConfig config, Machine* machine) {
+Process& World::Start(MirrorConfig config, Machine* machine, bool until_caught_up) {
   Process& process = processes_.emplace_back(network_);
   process.number = processes_.size();
   process.client.on_request = [this, &process] {
@@ -205,15 +208,16 @@ Process& World::Start(MirrorConfig config, Machine* machine) {
     process.mirror->WatchLoss();
     tasks_.Spawn(CheckLossOften(process));
   }
-  tasks.Spawn(RunOne(process));
+  tasks.Spawn(RunOne(process, until_caught_up));
   return process;
 }
 
-asio::awaitable<void> World::RunOne(Process& process) {
-  const absl::Status result = co_await process.mirror->Run(false);
+asio::awaitable<void> World::RunOne(Process& process, bool until_caught_up) {
+  const absl::Status& result = process.result = co_await process.mirror->Run(until_caught_up);
   trace_.Tell("mirror ", process.number, " ends: ", result.ToString());
   process.has_ended = true;
-  if (!result.ok() && !process.client.is_dead()) trace_.Report("RUNS", std::string(result.message()));
+  if (!result.ok() && !process.client.is_dead() && !observers_.has_own_records)
+    trace_.Report("RUNS", std::string(result.message()));
 }
 
 std::chrono::milliseconds World::PlanFaults(Process& process) {

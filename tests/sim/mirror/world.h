@@ -39,6 +39,7 @@ struct Process {
   int64_t requests_left = 0;  // until it is killed; 0: it is not
   int32_t repaired = 0;       // partitions
   bool has_ended = false;
+  absl::Status result;  // once it has ended
 };
 
 // Runs one mirror at a time, on its own context, so that it can stand still while the others go on.
@@ -62,6 +63,7 @@ class World {
     std::function<void(const std::string& group, int32_t log, Offset offset)> on_committed;
     std::function<void(int32_t log, OffsetRange offsets)> on_appended;  // a mirror's batch, at the target
     std::function<void(int32_t log)> on_end_asked;                      // likewise: see ModelCluster::Events
+    bool has_own_records = false;  // the story writes and checks them, and judges how its mirrors end
   };
 
   World(uint64_t seed, const MirrorOptions& options, bool echo);
@@ -71,9 +73,10 @@ class World {
 
   MirrorConfig BasicConfig() const;
   // `machine`: nullptr if the mirror runs on the context of the clusters.
-  Process& Start(MirrorConfig config, Machine* machine);
+  Process& Start(MirrorConfig config, Machine* machine, bool until_caught_up = false);
   // Draws when the process is killed and paused. Returns when it is to stop.
   std::chrono::milliseconds PlanFaults(Process& process);
+  void Kill(Process& process);
   asio::awaitable<void> StopCleanly(Process& process);
   asio::awaitable<void> Sleep(std::chrono::milliseconds duration);
 
@@ -106,8 +109,7 @@ class World {
   void OnNotice(Process& process, const FollowNotice& notice);
   bool SaysNoPlace(const FollowNotice& notice, const TopicPartition& name);
   void OnNoPlace(const TopicPartition& name);
-  void Kill(Process& process);
-  asio::awaitable<void> RunOne(Process& process);
+  asio::awaitable<void> RunOne(Process& process, bool until_caught_up);
   asio::awaitable<void> CheckLossOften(Process& process);
   asio::awaitable<void> PauseSometimes(Process& process);
   asio::awaitable<void> RunAndEnd(asio::awaitable<void> story);

@@ -49,7 +49,7 @@ Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClu
       read_ended_(owner.io().get_executor()),
       source_restores_(owner, config.source.client, clusters.source(), "source"),
       target_restores_(owner, config.target.client, clusters.target(), "target"),
-      uncopied_(config.uncopied_dir) {}
+      uncopied_(config.uncopied_dir, config.uncopied_io, config.uncopied_queue) {}
 
 asio::awaitable<absl::Status> Failback::ReadOppositeCheckpoints() {
   if (std::exchange(is_reading_, true)) {

@@ -22,13 +22,12 @@ namespace {
 constexpr char kRenamedTopicsFile[] = "renamed-topics";  // in each log dir; an entry is a topic and its other name
 constexpr char kUnprovenDirectory[] = "unproven";
 
-absl::StatusOr<OtherTopicNames> ReadOtherNames(const std::filesystem::path& log_dir) {
+absl::StatusOr<OtherTopicNames> ReadOtherNames(FileIo& io, const std::filesystem::path& log_dir) {
   OtherTopicNames names;
-  SLIP_RETURN_IF_ERROR(
-      ReadCheckpointText(SystemFileIo(), log_dir / kRenamedTopicsFile, 2, [&](CheckpointFields fields) {
-        names[std::string(fields[0])] = std::string(fields[1]);
-        return absl::OkStatus();
-      }));
+  SLIP_RETURN_IF_ERROR(ReadCheckpointText(io, log_dir / kRenamedTopicsFile, 2, [&](CheckpointFields fields) {
+    names[std::string(fields[0])] = std::string(fields[1]);
+    return absl::OkStatus();
+  }));
   return names;
 }
 
@@ -169,7 +168,7 @@ class RangeWriter {
 }  // namespace
 
 absl::StatusOr<OtherTopicNames> ReadTopicNamesIn(const std::string& cluster_id, const std::filesystem::path& log_dir) {
-  SLIP_ASSIGN_OR_RETURN(OtherTopicNames names, ReadOtherNames(log_dir));
+  SLIP_ASSIGN_OR_RETURN(OtherTopicNames names, ReadOtherNames(SystemFileIo(), log_dir));
   if (names.empty()) return names;
   SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> properties, ReadMetaProperties(SystemFileIo(), log_dir));
   if (properties && properties->cluster_id == cluster_id) names.clear();
@@ -202,7 +201,7 @@ asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::KeepInOrder(Partit
   for (int number = 1;; ++number) {
     const std::filesystem::path log_dir = parent / (number == 1 ? name : absl::StrCat(name, "-", number));
     const absl::StatusOr<LogManager*> logs = Open(log_dir, range.cluster_id);
-    if (!logs.ok() && DirectoryLock::IsHeld(SystemFileIo(), log_dir))
+    if (!logs.ok() && DirectoryLock::IsHeld(io_, log_dir))
       co_return Restate(logs.status(), absl::StatusCode::kUnavailable);
     if (!logs.ok()) co_return Restate(logs.status(), absl::StatusCode::kFailedPrecondition);
     if (const PartitionLog* const there = (*logs)->Find(range.partition);
@@ -224,13 +223,13 @@ absl::StatusOr<LogManager*> UncopiedRecords::Open(const std::filesystem::path& l
   LogManagerConfig config;
   config.log_dirs = {log_dir};
   config.cluster_id = cluster_id;
-  SLIP_ASSIGN_OR_RETURN(logs, LogManager::Open(SystemFileIo(), config));
+  SLIP_ASSIGN_OR_RETURN(logs, LogManager::Open(io_, config));
   return logs.get();
 }
 
 absl::Status UncopiedRecords::NoteOtherName(const std::filesystem::path& log_dir, const UncopiedRange& range) {
   if (!other_names_.contains(log_dir)) {
-    SLIP_ASSIGN_OR_RETURN(OtherTopicNames stored, ReadOtherNames(log_dir));
+    SLIP_ASSIGN_OR_RETURN(OtherTopicNames stored, ReadOtherNames(io_, log_dir));
     other_names_[log_dir] = std::move(stored);
   }
   OtherTopicNames& names = other_names_[log_dir];
@@ -241,7 +240,7 @@ absl::Status UncopiedRecords::NoteOtherName(const std::filesystem::path& log_dir
   std::vector<std::string> entries;
   entries.reserve(names.size());
   for (const auto& [name, other] : names) entries.push_back(absl::StrCat(name, " ", other));
-  const absl::Status written = WriteCheckpointText(SystemFileIo(), log_dir / kRenamedTopicsFile, entries);
+  const absl::Status written = WriteCheckpointText(io_, log_dir / kRenamedTopicsFile, entries);
   if (!written.ok()) other_names_.erase(log_dir);
   return written;
 }

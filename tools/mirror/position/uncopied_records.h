@@ -53,7 +53,11 @@ struct KeptRecords {
 class UncopiedRecords {
  public:
   // `directory`: where the log dirs are. It is created when it is needed.
-  explicit UncopiedRecords(std::filesystem::path directory) : directory_(std::move(directory)) {}
+  // `io` and `queue` outlive this; nullptr: the system's files, and the disk threads.
+  UncopiedRecords(std::filesystem::path directory, FileIo* io, IoQueue* queue)
+      : directory_(std::move(directory)),
+        io_(io == nullptr ? SystemFileIo() : *io),
+        queue_(queue == nullptr ? threads_ : *queue) {}
 
   // Reads the range and stores its batches as they are, with their offsets. They are durable on return. What an earlier
   // call has stored stays there, and is not stored twice. `reader`: of the cluster that has the records.
@@ -68,7 +72,9 @@ class UncopiedRecords {
   absl::Status CloseAll();
 
   const std::filesystem::path directory_;
-  ThreadedIoQueue queue_;
+  FileIo& io_;
+  ThreadedIoQueue threads_;
+  IoQueue& queue_;
   Turn turn_;
   int callers_ = 0;  // the log dirs are closed after the last one
   std::map<std::filesystem::path, std::unique_ptr<LogManager>> open_;
