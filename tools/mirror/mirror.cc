@@ -226,6 +226,8 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   SLIP_CO_RETURN_IF_ERROR(refreshed);
   const MirroredTopics selected = ListedTopics(clusters_.subscription(), config_);
   const MirroredTopics wanted = co_await WithoutReturning(selected);
+  for (const auto& [from, to] : wanted)
+    if (origins_.CameFromTarget(from)) control_.decider().NoteReversed(from);
   const TopicOwners noted = origins_.NotedOwners();
   co_await earlier_copies_.Remember(noted);
   co_await target_only_topics_.Report(wanted);

@@ -90,6 +90,32 @@ asio::awaitable<absl::StatusOr<std::vector<RowRecord>>> ReadRowBefore(const Orig
   co_return row;
 }
 
+// Returns where `other` has the first record of `log`, among its first `records_max` ones: the offsets in both.
+asio::awaitable<absl::StatusOr<std::optional<std::pair<Offset, Offset>>>> FindFirstRecord(
+    const OriginalAndCopy::Log& log, const OriginalAndCopy::Log& other, int64_t records_max) {
+  RecordRow own(log, log.start, log.end), others(other, other.start, other.end);
+  SLIP_CO_ASSIGN_OR_RETURN(const LastRecord* const first, co_await own.First());
+  for (int64_t passed = 0; first != nullptr && passed <= records_max; ++passed, others.Pop()) {
+    SLIP_CO_ASSIGN_OR_RETURN(const LastRecord* const record, co_await others.First());
+    if (record == nullptr) break;
+    // A broker's own timestamp is in the original, so only one order of the arguments allows for it.
+    if (CompareContents(*first, *record) == Sameness::kSame || CompareContents(*record, *first) == Sameness::kSame)
+      co_return std::pair(first->offset, record->offset);
+  }
+  co_return std::nullopt;
+}
+
+// If both logs have deleted the records at `from`, returns the pair of the first record that both still have.
+asio::awaitable<absl::StatusOr<OffsetPair>> PassExpired(const OriginalAndCopy& logs, OffsetPair from) {
+  if (logs.original.start <= from.source || logs.copy.start <= from.target) co_return from;
+  SLIP_CO_ASSIGN_OR_RETURN(const auto in_copy,
+                           co_await FindFirstRecord(logs.original, logs.copy, logs.original.start - from.source));
+  if (in_copy) co_return OffsetPair{in_copy->first, in_copy->second};
+  SLIP_CO_ASSIGN_OR_RETURN(const auto in_original,
+                           co_await FindFirstRecord(logs.copy, logs.original, logs.copy.start - from.target));
+  co_return in_original ? OffsetPair{in_original->second, in_original->first} : from;
+}
+
 }  // namespace
 
 std::vector<ProposedPair> ProposePairs(const MirrorCheckpoint& checkpoint) {
@@ -144,6 +170,7 @@ asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FindConfirmedPair(con
 
 // Records are copied in order, so an equal record proves that all before it were copied too.
 asio::awaitable<absl::StatusOr<OffsetPair>> CompareForward(const OriginalAndCopy& logs, OffsetPair from) {
+  SLIP_CO_ASSIGN_OR_RETURN(from, co_await PassExpired(logs, from));
   RecordRow original(logs.original, from.source, logs.original.end), copy(logs.copy, from.target, logs.copy.end);
   OffsetPair common = from;
   int64_t removed_in_original = 0, removed_in_copy = 0;  // since `common`

@@ -29,11 +29,15 @@ bool HasReadTopicOfTarget(const MirrorCheckpoint& opposite, Uuid topic_id, bool 
   return !AreDifferentTopics(opposite.source_topic_id, topic_id);
 }
 
-// Of both directions, the one that was copied last has the later offsets, unless a log has lost its end.
+bool Replaces(const MirrorCheckpoint& newer, const MirrorCheckpoint& older) {
+  return newer.failback && newer.failback->replaced_producer_id == older.producer.producer_id &&
+         newer.failback->replaced_at == older.next.target;
+}
+
+// Without a note, the direction that was copied last has the later offsets, unless a log has lost its end.
 bool IsNewerThanOpposite(const MirrorCheckpoint& own, const MirrorCheckpoint& opposite) {
-  const bool replaces_it = own.failback && own.failback->replaced_producer_id == opposite.producer.producer_id &&
-                           own.failback->replaced_at == opposite.next.target;
-  return replaces_it || opposite.next.target <= own.next.source;
+  if (Replaces(own, opposite) != Replaces(opposite, own)) return Replaces(own, opposite);
+  return opposite.next.target <= own.next.source;
 }
 
 }  // namespace
@@ -87,6 +91,15 @@ asio::awaitable<ProvenPosition> Failback::LookUp(const MirroredPartition& partit
   ProvenPosition back = co_await FindFailbackPosition(readers_.source, from, readers_.target, to, *there);
   if (!back.ok()) ReportWait(from, back.status());
   co_return back;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<FailbackNote>>> Failback::NoteForEmptyTarget(
+    const MirroredPartition& partition) {
+  if (!reads_notes_ || config_.names.GetsPrefix(partition.source.topic)) co_return std::nullopt;
+  if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
+  const MirrorCheckpoint* const there = FindOpposite(partition, partition.source.partition);
+  if (there == nullptr) co_return std::nullopt;
+  co_return FailbackNote{there->producer.producer_id, there->next.target};
 }
 
 asio::awaitable<ProvenPosition> Failback::LookUpNeverCopied(const MirroredPartition& partition) {

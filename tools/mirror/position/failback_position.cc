@@ -86,15 +86,31 @@ asio::awaitable<absl::StatusOr<Offset>> PassLateRecords(PartitionReader& source,
   co_return after_late;
 }
 
+// Returns true if the mirror has written the log's first batch, and all between the checkpoint and it.
+asio::awaitable<absl::StatusOr<bool>> ContinuesCheckpoint(const OriginalAndCopy::Log& copy,
+                                                          const MirrorCheckpoint& checkpoint) {
+  CommittedBatches batches(copy.reader, copy.partition, copy.start, kFirstReadBytes);
+  SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const first, co_await batches.Next());
+  if (first == nullptr) co_return false;
+  const ProducerStamp after = ProducerAfter(first->view), noted = checkpoint.producer;
+  co_return after.producer_id == noted.producer_id && after.producer_epoch == noted.producer_epoch &&
+      after.base_sequence == SequenceAfter(noted.base_sequence, first->view.next_offset() - checkpoint.next.target);
+}
+
 // Returns the pair after the records that the mirror has written since its checkpoint; nullopt: the original does not
 // confirm it, since it has lost some of them.
 asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FollowOwnBatches(const OriginalAndCopy& logs,
                                                                             const MirrorCheckpoint& checkpoint) {
   const OffsetPair from = checkpoint.next;
-  if (logs.copy.start > from.target) co_return from;  // nobody knows how many of the deleted records were copies
+  const Offset first = std::max(from.target, logs.copy.start);
+  if (first > from.target) {
+    // Only a sequence tells how many of the deleted records were copies.
+    SLIP_CO_ASSIGN_OR_RETURN(const bool is_own, co_await ContinuesCheckpoint(logs.copy, checkpoint));
+    if (!is_own) co_return from;
+  }
   SLIP_CO_ASSIGN_OR_RETURN(
       const WrittenByMirror written,
-      co_await ReadAfterCheckpoint(logs.copy.reader, logs.copy.partition, from.target, checkpoint.producer));
+      co_await ReadAfterCheckpoint(logs.copy.reader, logs.copy.partition, first, checkpoint.producer));
   const int64_t copies = written.end - from.target - written.tombstones;
   const absl::StatusOr<CountedPlace> place =
       co_await CountCopied(logs.original.reader, logs.original.partition, from.source, copies);
@@ -102,6 +118,10 @@ asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FollowOwnBatches(cons
   SLIP_CO_RETURN_IF_ERROR(place.status());
 
   // A count over holes may end too early, so its last records prove nothing.
+  if (!place->is_exact) {
+    SLIP_CO_ASSIGN_OR_RETURN(const OffsetPair compared, co_await CompareForward(logs, from));
+    if (compared.target == written.end) co_return compared;
+  }
   const ProposedPair proposed{{place->next, written.end}, place->is_exact ? copies : 0};
   SLIP_CO_ASSIGN_OR_RETURN(const Sameness sameness, co_await ConfirmPair(logs, proposed));
   co_return sameness == Sameness::kDifferent ? std::nullopt : std::optional(proposed.pair);

@@ -51,6 +51,12 @@ bool IsCopiedTwice(const MirrorPosition& compared, const MirrorPosition& noted) 
          noted.foreign > std::max<int64_t>(0, compared.source_next - noted_to);
 }
 
+// Returns true if the target has had records, and comparing has found none of them in the source.
+bool HasNothingInCommon(const MirrorPosition& compared) {
+  if (compared.has_common_record || compared.target_end == Offset{0}) return false;
+  return compared.has_gap || compared.is_empty || (compared.question == OpenQuestion::kNoPlace && compared.is_unmatched);
+}
+
 // The newest note wins: that of a topic's return, else the failback, else the checkpoint, else a restore. Equal offsets
 // come last. If the result is not sure, a repair or equal records may replace it.
 PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
@@ -77,9 +83,7 @@ PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
     if (evidence.lacks(PositionFinding::kCompared)) return {.needs = PositionFinding::kCompared};
     PositionChoice compared{.position = evidence.compared};
     if (end && IsCopiedTwice(evidence.compared, end->position)) compared.position.question = OpenQuestion::kOthersWrote;
-    const bool is_unrelated = compared.position.question == OpenQuestion::kNoPlace && compared.position.is_unmatched &&
-                              !compared.position.has_common_record;
-    if (!end && is_unrelated) {
+    if (!end && HasNothingInCommon(compared.position)) {
       if (evidence.lacks(PositionFinding::kNeverCopied)) return {.needs = PositionFinding::kNeverCopied};
       if (evidence.never_copied) return {.position = *evidence.never_copied};
     }

@@ -106,6 +106,12 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
       const StartAnswers answers = AnswersFor(*search.of);
       if (answers.ForNewCopy() == nullptr && !answers.CannotTellWhereToBegin())
         position = {.source_next = *start, .last_epoch = {}, .target_end = {0}, .producer = {}, .is_empty = true};
+      if (!position || !reversed_.contains(partition.source.topic)) continue;
+      const absl::StatusOr<std::optional<FailbackNote>> note = co_await failback_.NoteForEmptyTarget(partition);
+      if (note.ok())
+        position->failback = *note;
+      else
+        position.reset();
     }
   }
   co_return positions;

@@ -5,6 +5,8 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "tools/mirror/position/checkpoint_keeper.h"
@@ -58,6 +60,7 @@ class PositionDecider {
 
   // From now on --start-at holds only for the topics that it names.
   void EndFirstStart() { is_first_start_ = false; }
+  void NoteReversed(const std::string& topic) { reversed_.insert(topic); }  // its records once came from the target
   bool is_first_start() const { return is_first_start_; }
   // From now on it keeps no records in files, and asks for no producer id. Checkpoints that are not read count as
   // absent.
@@ -98,6 +101,7 @@ class PositionDecider {
   MirrorReaders readers_;
   PartitionReader uncommitted_source_;
   Failback failback_;
+  std::set<std::string> reversed_;
   size_t turns_taken_ = 0;  // by calls of GatherInTurn
   std::deque<AsyncEvent*> awaiting_turn_;
   bool is_first_start_ = true;  // no mirror between these clusters has noted anything before
