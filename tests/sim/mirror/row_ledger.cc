@@ -69,6 +69,7 @@ FailbackDebt::FailbackDebt(const RowLog& old_source, const RowLog& standby, cons
   for (const std::string& row : in_standby)
     if (is_new_to(old_source, in_old_source_, row)) to_copy_.insert(row);
 
+  if (old_source.log().end() == Offset{0}) return;  // a new copy begins where its source starts
   has_lost_rows_ =
       std::ranges::any_of(old_source.expired(), [&](const auto& row) { return is_new_to(standby, in_standby, row); }) ||
       std::ranges::any_of(standby.expired(),

@@ -90,17 +90,18 @@ asio::awaitable<absl::StatusOr<std::vector<RowRecord>>> ReadRowBefore(const Orig
   co_return row;
 }
 
-// Returns where `other` has the first record of `log`, among its first `records_max` ones: the offsets in both.
-asio::awaitable<absl::StatusOr<std::optional<std::pair<Offset, Offset>>>> FindFirstRecord(
-    const OriginalAndCopy::Log& log, const OriginalAndCopy::Log& other, int64_t records_max) {
+// Looks for the first record of one log among the first `records_max` of the other one.
+asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FindFirstRecord(const OriginalAndCopy& logs,
+                                                                           bool is_of_original, int64_t records_max) {
+  const OriginalAndCopy::Log& log = is_of_original ? logs.original : logs.copy;
+  const OriginalAndCopy::Log& other = is_of_original ? logs.copy : logs.original;
   RecordRow own(log, log.start, log.end), others(other, other.start, other.end);
   SLIP_CO_ASSIGN_OR_RETURN(const LastRecord* const first, co_await own.First());
   for (int64_t passed = 0; first != nullptr && passed <= records_max; ++passed, others.Pop()) {
     SLIP_CO_ASSIGN_OR_RETURN(const LastRecord* const record, co_await others.First());
     if (record == nullptr) break;
-    // A broker's own timestamp is in the original, so only one order of the arguments allows for it.
-    if (CompareContents(*first, *record) == Sameness::kSame || CompareContents(*record, *first) == Sameness::kSame)
-      co_return std::pair(first->offset, record->offset);
+    const auto [here, there] = is_of_original ? std::pair(first, record) : std::pair(record, first);
+    if (CompareContents(*there, *here) == Sameness::kSame) co_return OffsetPair{here->offset, there->offset};
   }
   co_return std::nullopt;
 }
@@ -108,12 +109,12 @@ asio::awaitable<absl::StatusOr<std::optional<std::pair<Offset, Offset>>>> FindFi
 // If both logs have deleted the records at `from`, returns the pair of the first record that both still have.
 asio::awaitable<absl::StatusOr<OffsetPair>> PassExpired(const OriginalAndCopy& logs, OffsetPair from) {
   if (logs.original.start <= from.source || logs.copy.start <= from.target) co_return from;
-  SLIP_CO_ASSIGN_OR_RETURN(const auto in_copy,
-                           co_await FindFirstRecord(logs.original, logs.copy, logs.original.start - from.source));
-  if (in_copy) co_return OffsetPair{in_copy->first, in_copy->second};
-  SLIP_CO_ASSIGN_OR_RETURN(const auto in_original,
-                           co_await FindFirstRecord(logs.copy, logs.original, logs.copy.start - from.target));
-  co_return in_original ? OffsetPair{in_original->second, in_original->first} : from;
+  SLIP_CO_ASSIGN_OR_RETURN(std::optional<OffsetPair> found,
+                           co_await FindFirstRecord(logs, /*is_of_original=*/true, logs.original.start - from.source));
+  if (found) co_return *found;
+  SLIP_CO_ASSIGN_OR_RETURN(found,
+                           co_await FindFirstRecord(logs, /*is_of_original=*/false, logs.copy.start - from.target));
+  co_return found.value_or(from);
 }
 
 }  // namespace

@@ -84,21 +84,21 @@ const MirrorCheckpoint* Failback::FindOpposite(const MirroredPartition& partitio
 asio::awaitable<ProvenPosition> Failback::LookUp(const MirroredPartition& partition,
                                                  std::optional<MirrorCheckpoint> own) {
   const TopicPartition from = partition.source, to = partition.target;
-  if (!reads_notes_ || config_.names.GetsPrefix(from.topic)) co_return std::nullopt;
-  if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
-  const MirrorCheckpoint* const there = FindOpposite(partition, from.partition);
-  if (there == nullptr || (own && IsNewerThanOpposite(*own, *there))) co_return std::nullopt;
-  ProvenPosition back = co_await FindFailbackPosition(readers_.source, from, readers_.target, to, *there);
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<FailbackNote> replaced,
+                           co_await FindReplaced(partition, std::move(own)));
+  if (!replaced) co_return std::nullopt;
+  const MirrorCheckpoint there = *FindOpposite(partition, from.partition);
+  ProvenPosition back = co_await FindFailbackPosition(readers_.source, from, readers_.target, to, there);
   if (!back.ok()) ReportWait(from, back.status());
   co_return back;
 }
 
-asio::awaitable<absl::StatusOr<std::optional<FailbackNote>>> Failback::NoteForEmptyTarget(
-    const MirroredPartition& partition) {
+asio::awaitable<absl::StatusOr<std::optional<FailbackNote>>> Failback::FindReplaced(
+    const MirroredPartition& partition, std::optional<MirrorCheckpoint> own) {
   if (!reads_notes_ || config_.names.GetsPrefix(partition.source.topic)) co_return std::nullopt;
   if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeCheckpoints());
   const MirrorCheckpoint* const there = FindOpposite(partition, partition.source.partition);
-  if (there == nullptr) co_return std::nullopt;
+  if (there == nullptr || (own && IsNewerThanOpposite(*own, *there))) co_return std::nullopt;
   co_return FailbackNote{there->producer.producer_id, there->next.target};
 }
 

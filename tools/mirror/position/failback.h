@@ -33,8 +33,9 @@ class Failback {
   // `own`: this direction's checkpoint. Returns nullopt unless a mirror in the other direction has copied the partition
   // later.
   asio::awaitable<ProvenPosition> LookUp(const MirroredPartition& partition, std::optional<MirrorCheckpoint> own);
-  // Returns nullopt unless a mirror in the other direction has copied the partition, of which a crash has left nothing.
-  asio::awaitable<absl::StatusOr<std::optional<FailbackNote>>> NoteForEmptyTarget(const MirroredPartition& partition);
+  // Returns the same verdict without reading a log: a note that names the checkpoint of that mirror.
+  asio::awaitable<absl::StatusOr<std::optional<FailbackNote>>> FindReplaced(const MirroredPartition& partition,
+                                                                            std::optional<MirrorCheckpoint> own);
   // For logs without a common record. Returns nullopt unless a mirror in the other direction has copied the topic, but
   // has not seen this partition: it was added just before the failover.
   asio::awaitable<ProvenPosition> LookUpNeverCopied(const MirroredPartition& partition);

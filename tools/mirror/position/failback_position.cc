@@ -93,8 +93,9 @@ asio::awaitable<absl::StatusOr<bool>> ContinuesCheckpoint(const OriginalAndCopy:
   SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const first, co_await batches.Next());
   if (first == nullptr) co_return false;
   const ProducerStamp after = ProducerAfter(first->view), noted = checkpoint.producer;
-  co_return after.producer_id == noted.producer_id && after.producer_epoch == noted.producer_epoch &&
-      after.base_sequence == SequenceAfter(noted.base_sequence, first->view.next_offset() - checkpoint.next.target);
+  co_return after.producer_id == noted.producer_id&& after.producer_epoch ==
+      noted.producer_epoch&& after.base_sequence ==
+      SequenceAfter(noted.base_sequence, first->view.next_offset() - checkpoint.next.target);
 }
 
 // Returns the pair after the records that the mirror has written since its checkpoint; nullopt: the original does not
@@ -121,10 +122,26 @@ asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FollowOwnBatches(cons
   if (!place->is_exact) {
     SLIP_CO_ASSIGN_OR_RETURN(const OffsetPair compared, co_await CompareForward(logs, from));
     if (compared.target == written.end) co_return compared;
+    if (place->is_expired) {  // the records that were counted after those offsets must be in the copy
+      const Offset unmatched = std::max(compared.source, logs.original.start);
+      SLIP_CO_ASSIGN_OR_RETURN(const bool has_others, co_await HasRecords(logs.original.reader, logs.original.partition,
+                                                                          unmatched, place->next));
+      if (has_others) co_return std::nullopt;
+    }
   }
   const ProposedPair proposed{{place->next, written.end}, place->is_exact ? copies : 0};
   SLIP_CO_ASSIGN_OR_RETURN(const Sameness sameness, co_await ConfirmPair(logs, proposed));
   co_return sameness == Sameness::kDifferent ? std::nullopt : std::optional(proposed.pair);
+}
+
+// Returns `offset`, or the end of the last leader epoch that the mirror has read, if that comes first.
+asio::awaitable<absl::StatusOr<Offset>> LimitByEpoch(const OriginalAndCopy::Log& original, Offset offset,
+                                                     const MirrorCheckpoint& checkpoint) {
+  const LeaderEpoch epoch = std::max(checkpoint.last_epoch, checkpoint.read_epoch);
+  if (epoch < LeaderEpoch{0}) co_return offset;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<EpochEndOffset> end,
+                           co_await original.reader.EndOfEpoch(original.partition, epoch));
+  co_return end && end->end_offset >= Offset{0} ? std::min(offset, end->end_offset) : offset;
 }
 
 }  // namespace
@@ -163,6 +180,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindFailbackPosit
   const bool are_logs_whole = common.has_value();
   if (!common) {
     SLIP_CO_ASSIGN_OR_RETURN(common, co_await CompareForward(logs, *confirmed));
+  }
+
+  if (source_start >= common->target &&
+      common->source > Offset{0}) {  // only an epoch can still show that the original has lost copied records
+    SLIP_CO_ASSIGN_OR_RETURN(common->source, co_await LimitByEpoch(logs.original, common->source, there));
   }
 
   MirrorPosition position{.source_next = std::max(common->target, source_start),

@@ -106,15 +106,22 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
       const StartAnswers answers = AnswersFor(*search.of);
       if (answers.ForNewCopy() == nullptr && !answers.CannotTellWhereToBegin())
         position = {.source_next = *start, .last_epoch = {}, .target_end = {0}, .producer = {}, .is_empty = true};
-      if (!position || !reversed_.contains(partition.source.topic)) continue;
-      const absl::StatusOr<std::optional<FailbackNote>> note = co_await failback_.NoteForEmptyTarget(partition);
-      if (note.ok())
-        position->failback = *note;
-      else
-        position.reset();
     }
+    if (position && reversed_.contains(partition.source.topic)) co_await AllowForFailback(partition, position);
   }
   co_return positions;
+}
+
+// After a crash the target may end exactly at a checkpoint that the other direction has replaced, or be empty.
+asio::awaitable<void> PositionDecider::AllowForFailback(const MirroredPartition& partition,
+                                                        std::optional<MirrorPosition>& by_ends) {
+  std::optional<MirrorCheckpoint> own;
+  if (const MirrorCheckpoint* const checkpoint = checkpoints_.Find(partition)) own = *checkpoint;
+  const absl::StatusOr<std::optional<FailbackNote>> replaced = co_await failback_.FindReplaced(partition, own);
+  if (!replaced.ok() || (own && replaced->has_value()))
+    by_ends.reset();
+  else
+    by_ends->failback = *replaced;
 }
 
 asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(PositionSearch search) {

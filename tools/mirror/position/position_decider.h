@@ -4,7 +4,6 @@
 #include <chrono>
 #include <deque>
 #include <optional>
-#include <string>
 #include <set>
 #include <string>
 #include <vector>
@@ -68,6 +67,7 @@ class PositionDecider {
   void ReadNotesAgain() { failback_.ReadAgain(); }  // those of the source, for the next search that needs them
 
  private:
+  asio::awaitable<void> AllowForFailback(const MirroredPartition& partition, std::optional<MirrorPosition>& by_ends);
   // Checks for a failback. If the checkpoint is only outdated, it finds the noted position at the same time.
   asio::awaitable<absl::Status> GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
                                                 PositionEvidence& evidence);
