@@ -49,7 +49,13 @@ slipstream_seeds(sim_mirror_seeds 20 150 slipstream-mirror-sim)
 slipstream_seeds(sim_mirror_sharing_seeds 10 30 slipstream-mirror-sim --sharing)
 slipstream_seeds(sim_mirror_rewinds_seeds 10 60 slipstream-mirror-sim --rewinds)
 slipstream_seeds(sim_mirror_failover_seeds 10 100 slipstream-mirror-sim --failover)
-slipstream_seeds(sim_mirror_failback_seeds 10 100 slipstream-mirror-sim --failback)
+slipstream_seeds(sim_mirror_failback_seeds 10 30 slipstream-mirror-sim --failback)
+# In this order: the old source is empty; a late partition has expired records; a checkpoint that the other direction has replaced;
+# a count over expired markers; both logs have expired; the copy has expired beyond its checkpoint; only an epoch shows a crash;
+# a count over expired records hides a crash; a crashed log ends at a replaced checkpoint.
+foreach(seed 34 60 130 188 238 270 575 596 620)
+  slipstream_cxx_test(sim_mirror_failback_${seed} 1 slipstream-mirror-sim --failback --seed ${seed} --quiet LABELS all)
+endforeach()
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
 # The target has deleted all records, and a dead mirror's late batch was among them.
