@@ -244,6 +244,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   ReportIdlePatterns(selected);
   ReportOnlyReturning(wanted.empty() && !selected.empty() && is_only_flow());
   if (!may_write) co_return absl::OkStatus();
+  co_await origins_.StoreLacked(CountLackedOfDeleted());
   const absl::Status prepared = co_await preparer_.Prepare(topics, roster_.membership());
   control_.StartNewFlows();
   ReportOtherOffsets();
@@ -413,6 +414,15 @@ bool Mirror::MayBeCopiedBack(const std::string& group) const {
 void Mirror::WatchLoss() {
   loss_.emplace(tasks_, config_.source.client, clusters_.subscription(),
                 std::bind_front(&Mirror::FindCopiedPosition, this), notice_);
+}
+
+std::map<std::string, int64_t> Mirror::CountLackedOfDeleted() const {
+  std::map<std::string, int64_t> lacked;
+  if (!loss_) return lacked;
+  for (const auto& [name, loss] : loss_->last().deleted)
+    if (const auto found = partitions_.find(name); found != partitions_.end() && !copied_.contains(name.topic))
+      lacked[found->second->target.topic] += loss.offsets;
+  return lacked;
 }
 
 CopiedPosition Mirror::FindCopiedPosition(const TopicPartition& name) const {

@@ -115,6 +115,7 @@ class Mirror final : private Subscription::Events {
   // Remembers their topics. Ends the first start if the target names an earlier mirror, even one whose notes are
   // deleted.
   asio::awaitable<void> LookForEarlierRuns();
+  std::map<std::string, int64_t> CountLackedOfDeleted() const;  // offsets, by the target's topics
   CopiedPosition FindCopiedPosition(const TopicPartition& name) const;
   bool RecordsAreDone();
   bool MayBeCopiedBack(const std::string& group) const;

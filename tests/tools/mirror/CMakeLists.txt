@@ -4,6 +4,7 @@ slipstream_python_test(mirror_options 30 MODULES test_options test_far.RequestSi
 slipstream_python_table(mirror_moves 40 MODULES test_settings test_standby test_translate)
 slipstream_python_table(mirror_takeover 45 MODULES test_takeover)
 slipstream_python_test(mirror_surprises 8 MODULES test_far_behind test_weaker_copies LABELS all)
+slipstream_python_test(mirror_deleted_source 40 MODULES test_deleted_source LABELS all)
 slipstream_python_test(target_topics 15 MODULES test_target_topics LABELS all)
 slipstream_python_test(mirror_failback 30 MODULES test_failback test_crashed_failback LABELS all)
 slipstream_python_test(mirror_failover 15 MODULES test_failover LABELS all)

@@ -100,7 +100,7 @@ class AuditTest(AuditTestCase):
 
     def test_a_group_that_a_cluster_refuses_fails_the_run(self):
         self.fill()
-        for cluster, words in (self.target, "the target refuses the group's offsets"), (self.source, "the source did not respond, or refused"):
+        for cluster, words in (self.target, "the target does not take the group's offsets"), (self.source, "the source did not respond, or refused"):
             with self.subTest(words):
                 self.refuse_group(cluster)
                 self.assertIn(f"group billing: {words}", self.mirror(*WITH_GROUP, expected=EXIT_DIVERGENCE).stderr)

@@ -164,7 +164,8 @@ class MirrorRunsTest(ProgramTestCase):
         self.delete_records("expired-old", old, "expired", 3)
         self.assertIn("has records from offset 3 to 3 that were never copied", self.copy_back(new, old, "expired", EXIT_RUNTIME).stderr)
         self.delete_records("expired-old", old, "expired", 4)
-        self.copy_back(new, old, "expired", EXIT_DONE)
+        self.assertIn("has deleted offsets 2 to 3, which were never copied", self.copy_back(new, old, "expired", EXIT_RUNTIME).stderr)
+        self.copy_back(new, old, "expired", EXIT_DONE, "--start-at", "common-end")
         self.assertEqual(self.values(old, "expired"), ["new"])
 
     def test_a_failback_after_the_new_source_has_deleted_records(self):

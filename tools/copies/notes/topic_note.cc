@@ -18,7 +18,7 @@ namespace {
 
 // Earlier releases skip a field that they do not know, if it has no space.
 constexpr char kEnded[] = "ended", kStopped[] = "stopped", kCopyOf[] = "topic", kExpiredBefore[] = "expired",
-               kTrimmedTo[] = "trimmed", kNotedLogin[] = "login", kCreatedWith[] = "created";
+               kTrimmedTo[] = "trimmed", kNotedLogin[] = "login", kCreatedWith[] = "created", kLacked[] = "lacked";
 
 void ParseNoteField(absl::string_view key, absl::string_view value, TopicNote& note) {
   const bool has_pair = value.find('@') != absl::string_view::npos;
@@ -37,6 +37,8 @@ void ParseNoteField(absl::string_view key, absl::string_view value, TopicNote& n
     if (Redundancy created;
         absl::SimpleAtoi(pair.first, &created.replicas) && absl::SimpleAtoi(pair.second, &created.min_isr))
       note.created = created;
+  } else if (key == kLacked) {
+    if (int64_t offsets = 0; absl::SimpleAtoi(value, &offsets)) note.lacked = offsets;
   } else if (key == kStopped) {
     if (int64_t seconds = 0; absl::SimpleAtoi(value, &seconds))
       note.stopped = std::chrono::sys_seconds(std::chrono::seconds(seconds));
@@ -56,6 +58,7 @@ void MergeTopicNote(TopicNote from, TopicNote& into) {
   into.copy_of.merge(from.copy_of);
   into.logins.merge(from.logins);
   if (from.created.replicas > 0 || from.created.min_isr > 0) into.created = from.created;
+  into.lacked = std::max(into.lacked, from.lacked);
   into.stopped = std::max(into.stopped, from.stopped);
 }
 
@@ -96,6 +99,7 @@ std::string PrintNote(const TopicNote& note) {
   for (const auto& [cluster, mark] : note.logins) absl::StrAppend(&text, ",", kNotedLogin, "=", mark, "@", cluster);
   if (note.created.replicas > 0 || note.created.min_isr > 0)
     absl::StrAppend(&text, ",", kCreatedWith, "=", note.created.replicas, "@", note.created.min_isr);
+  if (note.lacked > 0) absl::StrAppend(&text, ",", kLacked, "=", note.lacked);
   return text;
 }
 

@@ -222,7 +222,7 @@ class CheckpointedCopy final : public AuditedCopy {
         topic.excuse = "another user has copied it, and the source denies this user access to it";
       if (topic.excuse.empty()) copies_[name] = topic.copy_name;
       TakeCheckpoints(topic);
-      TakeRedundancy(topic);
+      TakeNote(topic);
       facts_.topics.push_back(std::move(topic));
     }
     both.Spawn(StoreResult(ReadSourceLimits(source_admin_, facts_), limits_));
@@ -233,10 +233,12 @@ class CheckpointedCopy final : public AuditedCopy {
         std::ranges::any_of(limits_, [](const auto& topic) { return IsRetriable(topic.second.status()); });
   }
 
-  // What the user has chosen since wins.
-  void TakeRedundancy(TopicFacts& topic) const {
+  void TakeNote(TopicFacts& topic) const {
     const auto noted = origins_.find(topic.copy_name);
     if (noted == origins_.end() || !noted->second.origins.contains(source_.metadata().cluster_id)) return;
+    if (!source_.metadata().topics.contains(topic.name)) topic.lost_by_deletion = noted->second.lacked;
+
+    // What the user has chosen since wins.
     const Redundancy& created = noted->second.created;
     const int64_t chosen = config_.replication_factor > 0 ? config_.replication_factor : created.replicas;
     if (const int64_t replicas = std::min(created.replicas, chosen); replicas > 1)

@@ -190,6 +190,25 @@ asio::awaitable<void> TopicOrigins::StoreEnd(const MirroredTopics& topics) {
   if (has_stored_ && !copies.empty()) (void)co_await Commit(copies, true);  // else others wait until they are sure
 }
 
+asio::awaitable<void> TopicOrigins::StoreLacked(std::map<std::string, int64_t> lacked) {
+  std::erase_if(lacked, [this](const auto& topic) {
+    return !target_.topics.contains(topic.first) || !IsNotedCopy(topic.first) ||
+           NoteOf(topic.first).lacked >= topic.second;
+  });
+  if (lacked.empty()) co_return;
+  absl::StatusOr<NotesByTopic> at_target = co_await ReadTopicNotes(target_groups_, /*only_listed=*/false);
+  if (!at_target.ok()) co_return;  // the next refresh tries again
+  StoredNotes notes;
+  for (const auto& [topic, offsets] : lacked) {
+    TopicNote& note = (*at_target)[topic];
+    note.lacked = std::max(note.lacked, offsets);
+    notes[{topic, 0}].text = PrintNote(note);
+  }
+  const WrittenNotes written = co_await target_notes_.Write(kOriginsGroup, std::move(notes));
+  if (!written.status().ok()) co_return;
+  for (const auto& [topic, offsets] : lacked) at_target_[topic].lacked = offsets;
+}
+
 asio::awaitable<absl::Status> TopicOrigins::Try(const Retries::Step& attempt, bool& tried_before) {
   Retries retries(tasks_, tried_before ? kOneTry : kFirstTime);
   const absl::Status result = co_await retries.Persist(attempt);
@@ -236,6 +255,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     TopicNote& merged = at_target[topic];
     MergeOrigins(wanted[topic].origins, merged.origins);
     merged.stopped = wanted[topic].stopped;
+    merged.lacked = 0;
     if (newly_created_.contains(topic)) merged.created = newly_created_.at(topic);
     merged.former = Combine(merged.former, wanted[topic].former);
     merged.copy_of[source_.cluster_id] = wanted[topic].copy_of[source_.cluster_id];

@@ -82,6 +82,9 @@ class TopicOrigins {
   asio::awaitable<void> Store(const MirroredTopics& topics);
   // Notes that this mirror has ended, so that one in the other direction can begin at once.
   asio::awaitable<void> StoreEnd(const MirroredTopics& topics);
+  // Notes what the copies lack of topics that the source has deleted: offsets, by the target's topics. The next Store
+  // of such a topic takes that back.
+  asio::awaitable<void> StoreLacked(std::map<std::string, int64_t> lacked);
   // Says whether the target is among the clusters that the topic's records came through. Unless the topic IsLeftOut,
   // only a mirror counts that is running: a failback is no replication loop.
   ReplicationLoop LoopOf(const std::string& topic) const {

@@ -57,9 +57,11 @@ TEST_F(NoteFormatTest, Origin) {
   note.former.expired_before = 5;
   note.former.bytes = 6;
   note.former.bytes_until = 7;
+  note.created = {3, 2};
+  note.lacked = 8;
   const std::string text =
       "east 17,south 17,chosen=all+defaults,cleanup.policy=compact+delete,ended=east,stopped=17,"
-      "topic=orders@east,expired=5,trimmed=6@7,login=ab12@east";
+      "topic=orders@east,expired=5,trimmed=6@7,login=ab12@east,created=3@2,lacked=8";
   EXPECT_EQ(PrintNote(note), text);
   EXPECT_EQ(PrintNote(ParseNote(text + ",later=field")), text);
 }
