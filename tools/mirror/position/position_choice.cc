@@ -54,7 +54,8 @@ bool IsCopiedTwice(const MirrorPosition& compared, const MirrorPosition& noted) 
 // Returns true if the target has had records, and comparing has found none of them in the source.
 bool HasNothingInCommon(const MirrorPosition& compared) {
   if (compared.has_common_record || compared.target_end == Offset{0}) return false;
-  return compared.has_gap || compared.is_empty || (compared.question == OpenQuestion::kNoPlace && compared.is_unmatched);
+  return compared.has_gap || compared.is_empty ||
+         (compared.question == OpenQuestion::kNoPlace && compared.is_unmatched);
 }
 
 // The newest note wins: that of a topic's return, else the failback, else the checkpoint, else a restore. Equal offsets
