@@ -21,6 +21,7 @@ class SharedProducerIdsTest(LinkTestCase):
         """Returns the link's file and run, and two ids: one has written at the target, and one has not."""
         ids = [self.new_producer_id(self.target.address(broker)) for broker in (1, 2)]
         self.target.driver.create_topic(f"own-{topic}", [[1]])
+        self.target.driver.committed_offsets("anybody")  # the only replica of the groups' topic must not go to the link
         self.put(self.target.address(1), f"own-{topic}", ids[0], 0, 0)
         self.driver.create_topic(topic, [[1]])
         for producer, epoch in zip(ids, (0, 2), strict=True):

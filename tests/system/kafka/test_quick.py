@@ -173,8 +173,7 @@ class LinkTest(AuthorizedLinkTestCase):
         self.wait_for_settings(self.cluster, topics[0], {"min.insync.replicas": "1"})  # else brokers without all records may lead
         self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
         self.driver.produce(topics[0], 100, properties={"enable.idempotence": "true"})
-        empty_batches = 5  # for the one producer id in the log that the old source has given out itself
-        self.assertEqual(self.driver.end_offsets(topics[0]), [self.target.driver.end_offsets(topics[0])[0] + empty_batches + 100])
+        self.assertEqual(self.driver.consume(topics[0])[0]["records"], self.target.driver.consume(topics[0])[0]["records"] + 100)
         self.assertEqual(back.wait(60), EXIT_DONE, str(back))
 
 

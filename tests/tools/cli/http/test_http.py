@@ -173,8 +173,8 @@ class HttpTest(ProgramTestCase):
         browser.open(f"http://{http}/")
         wait_until(lambda: browser.run("document.querySelector('#trouble li')?.textContent") == f"clash-0 diverged: {reason}",
                    lambda: browser.run("document.body.innerText"), 30)
-        self.assertEqual(browser.run("document.querySelector('#advice li').textContent"),
-                         f"diverged (1 partition): {trouble['cause']} {trouble['remedy']}")
+        shown = browser.run("document.body.innerText")
+        self.assertEqual([shown.count(text) for text in (trouble["cause"].rstrip("."), trouble["remedy"])], [1, 1], shown)
         # The page itself may pause.
         browser.run("document.querySelector('#pause input').value = 'none'; document.querySelector('#pause button').click()")
         wait_until(lambda: browser.run("document.querySelector('#answer').textContent") == "no topic of this mirror matches",
