@@ -115,7 +115,7 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
      "compare the records with verify --records"},
     {Cause::kMissedTombstones, "missed-tombstones", Verdict::kShort,
      "the copy may have missed tombstones, and keep deleted keys",
-     "copy the topic again, or start its job once with --accept-keys, or with --repair-keys (mirrors only, not links)"},
+     "copy the topic again, or start its job once with --accept-keys, or a mirror that is no link with --repair-keys"},
     {Cause::kStartInDoubt, "start-in-doubt", Verdict::kUnknown,
      "offsets alone do not show if the oldest record is there", "compare the records with verify --records"},
 });

@@ -9,6 +9,7 @@
 
 #include "fetcher/lane/batch_run.h"
 #include "fetcher/reading/fetch_error.h"
+#include "fetcher/reading/fetched_batches.h"
 #include "session/wire/error_status.h"
 
 namespace slipstream {
