@@ -20,13 +20,15 @@ class LeftOutTest(TwoLeadersTestCase):
     def test_the_exclusions_of_a_file_are_named(self):
         for topic in "target.audience", "db.replica":
             self.source.create(topic)
-        for group in "app", "connect-sink":
+        for group in "app", "console-consumer-7":
             self.source.commit(group, "orders", 0, 0)
-        self.assert_all_say(("topics=orders,target.audience,db.replica", "groups=app,connect-sink", "sync.group.offsets.enabled=true"),
-                            [f"'{name}' is excluded by" for name in ("target.audience", "db.replica", "connect-sink")])
+        self.assert_all_say(("topics=orders,target.audience,db.replica", "groups=app,console-consumer-7", "sync.group.offsets.enabled=true"),
+                            [f"'{name}' is excluded by" for name in ("target.audience", "db.replica", "console-consumer-7")])
 
-    def test_groups_without_their_switch_are_named(self):
-        self.assert_all_say(("groups=app",), ["no offsets of these groups are copied"])
+    def test_groups_need_no_switch(self):
+        self.source.commit("app", "orders", 0, 0)
+        self.assert_all_say(("groups=app",), [])
+        self.assertEqual(self.target.group_offsets("app"), {("source.orders", 0): 0})
 
     def test_a_topic_that_came_from_the_target_is_named(self):
         self.mirror()

@@ -42,6 +42,7 @@ TEST_F(WriteGuardTest, WithoutASourceALookCoversOnlyWaitingBatches) {
 
 TEST_F(WriteGuardTest, ALateConfirmationProvesNothingAboutNow) {
   guard_.OnQueued(At(1));
+  EXPECT_FALSE(MaySendAt(6));
   guard_.OnConfirmed(At(6));
   guard_.OnConfirmed(At(6));
   EXPECT_FALSE(MaySendAt(7));
