@@ -28,7 +28,7 @@ class BatchStream {
   // Moves to the next batch, even if its CRC is wrong; false: the end. An error with ExitCode::kDivergence says
   // where and how the partition's bytes are damaged; any other, why they could not be read.
   virtual absl::StatusOr<bool> Next() = 0;
-  // Lets Next() go on with the batches that were appended since. May stop at an older end that has reached `enough`.
+  // Lets Next() read the batches that were appended since. It may reuse a known end offset that is at least `enough`.
   // REQUIRES: Next() has returned false.
   virtual absl::Status Grow(Offset /*enough*/) { return absl::OkStatus(); }
   // Returns where the partition ends. No Next() may follow without Grow.

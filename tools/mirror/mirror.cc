@@ -451,19 +451,19 @@ bool Mirror::IsAuditable() const {
 }
 
 void Mirror::FixFindings(const AuditReport& report) {
+  const auto search_again = [this](const AuditItem& item, const LostPosition& lost) {
+    const auto found = partitions_.find({item.name, item.partition});
+    if (found != partitions_.end() && found->second->state() == MirrorState::kRunning)
+      control_.LookForPosition(*found->second, lost);
+  };
   for (const AuditItem& item : report.items()) {
     if (IsFixedWithSettings(item.cause)) {
       preparer_.CompareSettingsSoon();
       clusters_.WantRefresh();
     } else if (item.cause == Cause::kEndLost) {  // only the next batch would show it
-      const auto found = partitions_.find({item.name, item.partition});
-      if (found != partitions_.end() && found->second->state() == MirrorState::kRunning)
-        control_.LookForPosition(*found->second, {.why = absl::AbortedError("the target has lost its last records")});
+      search_again(item, {.why = absl::AbortedError("the target has lost its last records")});
     } else if (item.cause == Cause::kForeignRecords) {
-      const auto found = partitions_.find({item.name, item.partition});
-      if (found != partitions_.end() && found->second->state() == MirrorState::kRunning)
-        control_.LookForPosition(*found->second,
-                                 {.why = absl::AbortedError("the target has other records"), .follows_outage = true});
+      search_again(item, {.why = absl::AbortedError("the target has other records"), .follows_outage = true});
     }
   }
 }

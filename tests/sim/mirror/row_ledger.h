@@ -31,7 +31,7 @@ class RowLog {
   const Rows& expired() const { return expired_; }  // only those that retention has removed
 
   void Flush() { flushed_to_ = log_->end(); }
-  void Crash(int64_t offsets_max);  // loses at most so many, and none that were flushed
+  void Crash(int64_t offsets_max);  // the log loses up to this many offsets, but no flushed ones
   void ExpireBelow(Offset start);
 
  private:

@@ -30,7 +30,7 @@ struct TopicNote {
   FormerRetention former = {};  // of values that `given` had: "expired=TIME,trimmed=BYTES@TIME", in ms
   std::map<std::string, std::string> logins = {};  // "login=MARK@ID": that mirror's LoginMark there
   Redundancy created = {};  // "created=REPLICAS@MIN-ISR": what a mirror has asked for when it created the topic
-  int64_t lacked = 0;  // "lacked=N": the source has deleted the topic while the copy lacked at least so many offsets
+  int64_t lacked = 0;       // "lacked=N": the copy lagged by at least N offsets when the source deleted the topic
 };
 
 std::string PrintNote(const TopicNote& note);

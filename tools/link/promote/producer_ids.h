@@ -31,8 +31,8 @@ namespace slipstream {
 // new producer that has the id of one of them.
 inline constexpr int64_t kProducerIdsOutOfReach = 50'000'000;
 
-// While a link goes on, its source gives out further ids. The target's stay this far ahead of them, so that topics
-// which are promoted later need no reset.
+// The source keeps assigning producer ids while the link runs. The target's ids stay this far ahead, so topics that
+// are promoted later need no reset.
 inline constexpr int64_t kProducerIdDistance = 10'000'000;
 
 struct ProducerIdFacts {

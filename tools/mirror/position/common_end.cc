@@ -117,10 +117,15 @@ asio::awaitable<absl::StatusOr<OffsetPair>> PassExpired(const OriginalAndCopy& l
   co_return found.value_or(from);
 }
 
+// Returns the offset of the copy at which the checkpoint's producer epoch has begun.
+Offset LastJumpOf(const MirrorCheckpoint& checkpoint) {
+  return checkpoint.next.target + -std::max(0, checkpoint.producer.base_sequence);
+}
+
 }  // namespace
 
 std::vector<ProposedPair> ProposePairs(const MirrorCheckpoint& checkpoint) {
-  const Offset last_jump = checkpoint.next.target + -std::max(0, checkpoint.producer.base_sequence);
+  const Offset last_jump = LastJumpOf(checkpoint);
   std::vector<ProposedPair> pairs = {{checkpoint.next, checkpoint.next.target - last_jump}};
   for (const OffsetPair& pair : checkpoint.older) {
     // The checkpoint does not say where the earlier jumps were.
@@ -153,7 +158,7 @@ asio::awaitable<absl::StatusOr<Sameness>> ConfirmPair(const OriginalAndCopy& log
 
 asio::awaitable<absl::StatusOr<std::optional<OffsetPair>>> FindConfirmedPair(const OriginalAndCopy& logs,
                                                                              const MirrorCheckpoint& checkpoint) {
-  const Offset last_jump = checkpoint.next.target + -checkpoint.producer.base_sequence;
+  const Offset last_jump = LastJumpOf(checkpoint);
   for (const ProposedPair& proposed : ProposePairs(checkpoint)) {
     SLIP_CO_ASSIGN_OR_RETURN(const Sameness sameness, co_await ConfirmPair(logs, proposed));
     if (sameness == Sameness::kDifferent) continue;

@@ -27,7 +27,8 @@ struct OriginalAndCopy {
 
 struct ProposedPair {
   OffsetPair pair;
-  int64_t copies = 0;  // so many records before it are copied one for one. 0: the copy has begun there, or has jumped
+  // Both logs should have this many equal records before the pair. 0: the mirror began there, or skipped to there.
+  int64_t copies = 0;
 };
 std::vector<ProposedPair> ProposePairs(const MirrorCheckpoint& checkpoint);  // the newest first. Pure
 

@@ -93,9 +93,9 @@ asio::awaitable<absl::StatusOr<bool>> ContinuesCheckpoint(const OriginalAndCopy:
   SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const first, co_await batches.Next());
   if (first == nullptr) co_return false;
   const ProducerStamp after = ProducerAfter(first->view), noted = checkpoint.producer;
-  co_return after.producer_id == noted.producer_id&& after.producer_epoch ==
-      noted.producer_epoch&& after.base_sequence ==
-      SequenceAfter(noted.base_sequence, first->view.next_offset() - checkpoint.next.target);
+  if (after.producer_id != noted.producer_id || after.producer_epoch != noted.producer_epoch) co_return false;
+  const int64_t offsets = first->view.next_offset() - checkpoint.next.target;
+  co_return after.base_sequence == SequenceAfter(noted.base_sequence, offsets);
 }
 
 // Returns the pair after the records that the mirror has written since its checkpoint; nullopt: the original does not
@@ -182,8 +182,8 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindFailbackPosit
     SLIP_CO_ASSIGN_OR_RETURN(common, co_await CompareForward(logs, *confirmed));
   }
 
-  if (source_start >= common->target &&
-      common->source > Offset{0}) {  // only an epoch can still show that the original has lost copied records
+  // If the copy has deleted all common records, only a leader epoch shows that the original has lost some.
+  if (source_start >= common->target && common->source > Offset{0}) {
     SLIP_CO_ASSIGN_OR_RETURN(common->source, co_await LimitByEpoch(logs.original, common->source, there));
   }
 

@@ -164,7 +164,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   std::map<TopicPartition, Flow> flows_;
   Consumer consumer_;
   BatchSender sender_;
-  PartitionReader target_reader_;  // it connects only after an outage
+  PartitionReader target_reader_;  // it connects at the first look
   TaskGroup looks_;
   uint64_t attachments_ = 0;
   std::shared_ptr<HeldBytes> in_memory_;  // until the target has confirmed the records

@@ -98,8 +98,8 @@ class TopicOrigins {
   const TopicNote& NoteOf(const std::string& topic_at_target) const;  // an empty one if it has none
   // Returns true if a topic that came from the target would be copied into the one that it came from.
   bool GoesBack(const std::string& topic, const TopicNote& note) const;
-  // `has_ended`: this mirror has.
   asio::awaitable<absl::Status> StoreStopped();
+  // `has_ended`: this mirror has.
   asio::awaitable<absl::Status> Commit(const MirroredTopics& topics, bool has_ended);
   ReplicationLoop Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
   // The first time it tries again for up to 10 seconds while the cluster is not ready. Both outlive the call.
@@ -125,7 +125,7 @@ class TopicOrigins {
   NotesByTopic stored_;                  // by the target's topics
   std::set<std::string> newly_given_;    // topics whose given settings this run has changed, and not stored yet
   std::set<std::string> newly_stopped_;  // topics whose opposite mirror this run has waited for
-  std::map<std::string, Redundancy> newly_created_;  // likewise
+  std::map<std::string, Redundancy> newly_created_;  // not stored yet
   std::chrono::steady_clock::time_point store_at_;   // next, if nothing changes
   bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;
   bool is_target_unavailable_ = false, reported_ = false, changes_nothing_ = false;
