@@ -48,9 +48,9 @@ slipstream_add_test(floor_smoke 15 FOLDER bench LABELS all bindings TIMEOUT 900 
 add_executable(append_replica EXCLUDE_FROM_ALL compare/appends/append_replica.cc)
 target_compile_options(append_replica PRIVATE -O2)
 target_link_libraries(append_replica PRIVATE slipstream_replicas slipstream_options)
-slipstream_add_test(appends_smoke 40 FOLDER bench LABELS all bindings TIMEOUT 900 NEEDS append_replica
+slipstream_add_test(appends_smoke 40 FOLDER bench LABELS all bindings TIMEOUT 900 NEEDS append_replica slipstream_c
   ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:slipstream>
-  COMMAND ${PROJECT_SOURCE_DIR}/scripts/compare appends --only durable-64x16 --scale 0.01 --rounds 1)
+  COMMAND ${PROJECT_SOURCE_DIR}/scripts/compare appends --languages --only durable-64 --scale 0.01 --rounds 1)
 
 # The library without Go, for scripts/compare replication. Of the engine it links only Kafka's messages itself.
 add_executable(c_broker EXCLUDE_FROM_ALL compare/c_broker.cc)

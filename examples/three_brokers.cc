@@ -104,9 +104,8 @@ void Produce(Brokers& brokers, const Replicas::State& state, Values& acknowledge
   Replicas& leader = brokers.member(state.leader).replicas();
   for (int number = 0; number < kRecordsPerStep; ++number) {
     const std::string value = std::to_string(acknowledged.size());
-    const Bytes batch = Replicas::MakeBatch({{.key = "order", .value = value}});
     int64_t offset = 0;
-    Check(leader.Append(kOrders, batch, Replicas::Acks::kAll, kTimeout, offset));
+    Check(leader.AppendRecord({.partition = kOrders, .key = "order", .value = value}, offset));
     acknowledged.push_back(value);
   }
   std::printf("   broker %d leads in leader epoch %d; %zu in-sync replicas acknowledged %d records\n", state.leader,

@@ -37,7 +37,8 @@ absl::Status LogManager::OpenAll(FileIo& io, const LogManagerConfig& config) {
                                         .identity_is_final = config.identity_is_final,
                                         .clock = config.clock,
                                         .on_loaded = config.on_loaded,
-                                        .holds_replicas = config.holds_replicas});
+                                        .holds_replicas = config.holds_replicas,
+                                        .journal = config.journal});
   });
   absl::Status refused;
   for (size_t i = 0; i < opened.size(); ++i) {

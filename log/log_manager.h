@@ -33,6 +33,7 @@ struct LogManagerConfig {
   // its controller before it uses a log. A future log that it leaves is set aside when the partition gets a new log.
   bool leaves_doubts_to_caller = false;
   bool holds_replicas = false;  // see LogOpenOptions::is_replica
+  JournalOptions journal = {};
 };
 
 class LogManager {

@@ -13,6 +13,7 @@
 #include "log/flush_round.h"
 #include "log/io/make_directory.h"
 #include "log/io/open_files.h"
+#include "log/journal/journaled_log.h"
 #include "log/log_recovery.h"
 #include "log/producer_snapshot.h"
 #include "log/record/record_batch.h"
@@ -51,6 +52,11 @@ absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileIo& io, std
   if (options.pacer != nullptr) log->paced_ = std::make_unique<PacedLog>(options.pacer);
   if (options.room != nullptr) log->reservation_ = std::make_unique<LogReservation>(options.room);
   log->spacing_ = options.spacing;
+  if (options.journal != nullptr) {
+    const absl::string_view path = log->directory_.native();
+    log->journaled_ =
+        std::make_unique<JournaledLog>(options.journal, path.substr(path.rfind('/') + 1), log->paced_.get());
+  }
   log->stores_local_start_ = options.is_replica;
   const absl::StatusOr<std::optional<Uuid>> topic_id = ReadPartitionMetadata(io, log->directory_);
   if (!absl::IsDataLoss(topic_id.status()) || !options.is_replica) SLIP_RETURN_IF_ERROR(topic_id.status());

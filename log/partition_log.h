@@ -52,6 +52,8 @@ namespace slipstream {
 
 class BackgroundSpacing;
 class Compaction;
+class Journal;
+class JournaledLog;
 class LogReservation;
 class PacedLog;
 class RecordBatchView;
@@ -118,6 +120,7 @@ struct LogOpenOptions {
   std::shared_ptr<WriteBackPacer> pacer = nullptr;            // of the log dir; nullptr: only the kernel writes back
   std::shared_ptr<ReservedRoom> room = nullptr;               // of the log dir; nullptr: no blocks are reserved
   std::shared_ptr<BackgroundSpacing> spacing = nullptr;       // of the log dir; nullptr: background work begins at once
+  std::shared_ptr<Journal> journal = nullptr;                 // of the log dir; nullptr: each sync is one of files
 };
 
 // Where to read a run of whole batches: with sendfile, or into memory.
@@ -355,8 +358,9 @@ class PartitionLog {
   // all who wait by then. REQUIRES: offset <= log_end_offset(). Fails as Flush does; kAborted: the log was truncated
   // meanwhile.
   asio::awaitable<absl::Status> FlushUpTo(IoQueue& queue, Offset offset);
-  // Does the same for synced_offset(), so it syncs only the .log files and their names. Recovery rebuilds indexes,
-  // epochs and producers from these. The Flush that follows the next Maintain raises the recovery point.
+  // Does the same for synced_offset(). It writes the new batches to the log dir's journal, or else syncs only the .log
+  // files and their names. Recovery rebuilds indexes, epochs and producers from these. The Flush that follows the next
+  // Maintain raises the recovery point.
   asio::awaitable<absl::Status> SyncUpTo(IoQueue& queue, Offset offset);
   // True when the owner should run Flush beside the appends: a segment was closed without an fsync, flush_messages
   // or flush_bytes_max is reached, tombstones() must be saved, or it is this log's turn to relieve recovery_budget().
@@ -412,6 +416,7 @@ class PartitionLog {
   const TopicPartition& partition() const { return partition_; }
   const StoredPath& directory() const { return directory_; }
   FileIo& io() const { return io_; }
+  JournaledLog* journaled() const { return journaled_.get(); }  // nullptr: the log dir has no journal
   LogDirKey log_dir_key() const { return health_.get(); }
   const AwaitedWork& awaited_work() const { return *awaited_work_; }  // any thread
   const LogConfig& config() const { return config_; }
@@ -522,7 +527,9 @@ class PartitionLog {
                                            asio::awaitable<absl::Status> (PartitionLog::*flush)(IoQueue&));
   asio::awaitable<absl::Status> SyncRecords(IoQueue& queue);  // one round. REQUIRES: no other round runs
   bool CanSyncWithoutOpening();
-  absl::StatusOr<FlushRound> BeginRecordsRound();
+  std::optional<uint64_t> AddJournalEntry();  // up to the log end; see JournaledLog::AddEntry
+  absl::Status ForgetJournalEntries();        // see JournaledLog::Forget; an error fails the log
+  absl::StatusOr<FlushRound> BeginRecordsRound(bool has_files_turn);
   void NoteSegmentNamesChanged() { names_unsynced_ = segment_names_unsynced_ = true; }
   bool HasUnflushedSealed() const;
   bool IsWholeFlushDue() const;
@@ -687,6 +694,7 @@ class PartitionLog {
   bool flush_wanted_ = false;            // to close its files, save an emptied log's epoch, or follow SyncUpTo
   RecoveryShare to_recover_;
   std::unique_ptr<PacedLog> paced_;                   // nullptr: the log dir has no pacer
+  std::unique_ptr<JournaledLog> journaled_;           // may be nullptr
   std::unique_ptr<LogReservation> reservation_;       // nullptr: the log dir reserves no blocks
   std::shared_ptr<BackgroundSpacing> spacing_;        // may be nullptr
   std::chrono::steady_clock::time_point flushed_at_;  // see NoteFlushed

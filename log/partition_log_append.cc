@@ -21,6 +21,7 @@
 #include "log/base/trouble.h"
 #include "log/dir/reserved_room.h"
 #include "log/dir/write_back_pacer.h"
+#include "log/journal/journaled_log.h"
 #include "log/partition_log.h"
 #include "log/record/record_batch.h"
 #include "log/segment/segment.h"
@@ -377,6 +378,7 @@ absl::Status PartitionLog::FinishWrite(const IoQueue& queue, const absl::Status&
   epochs_staged_ = false;
   begun_ = true;
   to_recover_.Add(run.size());
+  if (journaled_ != nullptr) journaled_->OnAppended(active(), run);
   producers_.AdvanceEndTo(end);
   if (const Segment& segment = active(); paced_ != nullptr && segment.WritesToPageCache()) {
     const uint64_t size = segment.size_bytes();

@@ -202,6 +202,8 @@ absl::Status PartitionLog::SwapIn(const Compaction& compaction) {
 }
 
 absl::Status PartitionLog::SwapIn(const std::vector<Offset>& cleaned, const std::vector<Offset>& replaced) {
+  SLIP_RETURN_IF_ERROR(ForgetJournalEntries());
+
   // Opened before anything is renamed, so that a lack of descriptors cannot interrupt the swap.
   std::vector<std::unique_ptr<Segment>> fresh;
   for (const Offset base : cleaned) {

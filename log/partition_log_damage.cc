@@ -142,6 +142,7 @@ absl::Status PartitionLog::SaveDamage() {
 absl::Status PartitionLog::CloseDamagedSegment() {
   if (active().damage() == nullptr) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(Usable());
+  SLIP_RETURN_IF_ERROR(ForgetJournalEntries());
   SLIP_RETURN_IF_ERROR(CreateIfMissing(segments_.size() - 1));
   SLIP_RETURN_IF_ERROR(log_end_offset_ > active_base_offset() ? RollNow() : active().CutAtDamage());
   UpdateDamage();

@@ -2,12 +2,14 @@
 //
 // A round of Flush syncs all files, one of FlushSealed those of sealed segments, and one of SyncUpTo only the records.
 // The rounds of a log never overlap, because Linux reports a write error to only one of two fsyncs of a file. So a
-// round may mark files as synced when it begins.
+// round may mark files as synced when it begins. An entry in the journal is no round: it syncs no file of the log, so
+// it need not wait for a Flush.
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/this_coro.hpp>
 
 #include <algorithm>
+#include <array>
 #include <exception>
 #include <ranges>
 #include <utility>
@@ -19,6 +21,7 @@
 #include "log/dir/write_back_pacer.h"
 #include "log/flush_round.h"
 #include "log/io/deferred_call.h"
+#include "log/journal/journaled_log.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
 #include "log/segment/segment.h"
@@ -172,9 +175,10 @@ absl::StatusOr<FlushRound> PartitionLog::BeginRound(Offset end_max, const Opened
 }
 
 // Leaves names_unsynced_ as it is: that may stand for a transaction index whose file does not exist yet.
-absl::StatusOr<FlushRound> PartitionLog::BeginRecordsRound() {
+absl::StatusOr<FlushRound> PartitionLog::BeginRecordsRound(bool has_files_turn) {
   FlushRound round = EmptyRound();
   round.is_of_records = true;
+  if (journaled_ != nullptr && has_files_turn && journaled_->MustOpen(active())) journaled_->Open(io_, active());
   const size_t first = FirstToFlush(synced_offset());
   SLIP_ASSIGN_OR_RETURN(const size_t next_segment, AddSegments(round, first));
   if (segment_names_unsynced_) {
@@ -182,6 +186,7 @@ absl::StatusOr<FlushRound> PartitionLog::BeginRecordsRound() {
   }
 
   MarkSynced(round, first, next_segment);
+  if (journaled_ != nullptr && round.is_last) journaled_->ContinueAfter(active());
   return round;
 }
 
@@ -192,6 +197,7 @@ absl::Status PartitionLog::FinishRound(const FlushRound& round, const absl::Stat
   if (round.truncations != truncations_.value()) return absl::OkStatus();
 
   synced_offset_ = std::max(synced_offset_, round.end);
+  if (journaled_ != nullptr) journaled_->OnFilesSynced(round.end);
   if (!round.is_of_records) {
     recovery_point_ = std::max(recovery_point_, round.end);
     to_recover_.Remove(round.bytes);
@@ -367,26 +373,29 @@ absl::Status PartitionLog::FlushBlocking() {
 
 // True in the usual case: only the active segment has new records, and its file is open.
 bool PartitionLog::CanSyncWithoutOpening() {
+  if (journaled_ != nullptr && journaled_->MustOpen(active())) return false;
   return !has_paused_work_ && !segment_names_unsynced_ && active().is_open() &&
          FirstToFlush(synced_offset()) + 1 == segments_.size();
 }
 
 asio::awaitable<absl::Status> PartitionLog::SyncRecords(IoQueue& queue) {
   is_syncing_records_ = true;
+  const bool takes_turn = !CanSyncWithoutOpening();
   FlushRound round;
   const auto begin = [&]() -> absl::Status {
     SLIP_RETURN_IF_ERROR(Usable());
-    SLIP_ASSIGN_OR_RETURN(round, BeginRecordsRound());
+    SLIP_ASSIGN_OR_RETURN(round, BeginRecordsRound(takes_turn));
     return absl::OkStatus();
   };
 
   absl::Status synced;
   std::exception_ptr thrown;
   try {
-    if (CanSyncWithoutOpening()) {
-      synced = begin();
-    } else {
+    if (journaled_ != nullptr) journaled_->journal().NoteSyncOfFiles();
+    if (takes_turn) {
       synced = co_await WithFiles(queue, begin);
+    } else {
+      synced = begin();
     }
     if (synced.ok()) {
       synced = co_await round.Sync(queue.For(log_dir_key()));
@@ -401,6 +410,17 @@ asio::awaitable<absl::Status> PartitionLog::SyncRecords(IoQueue& queue) {
   if (!thrown) co_return synced;
   FailAsBrokenOff("cannot flush");  // as in Flush
   std::rethrow_exception(thrown);
+}
+
+// The entry must continue what is durable, and a running round of records is not yet.
+std::optional<uint64_t> PartitionLog::AddJournalEntry() {
+  if (journaled_ == nullptr || is_syncing_records_) return std::nullopt;
+  return journaled_->AddEntry(topic_id_.value_or(Uuid{}), log_end_offset_);
+}
+
+absl::Status PartitionLog::ForgetJournalEntries() {
+  if (journaled_ == nullptr) return absl::OkStatus();
+  return FailUnlessOk(JournaledLog::Forget(std::array{journaled_.get()}), "cannot end its entries in the journal");
 }
 
 asio::awaitable<absl::Status> PartitionLog::FlushUpTo(IoQueue& queue, Offset offset) {
@@ -425,6 +445,15 @@ asio::awaitable<absl::Status> PartitionLog::FlushUntil(IoQueue& queue, Offset of
       co_return absl::AbortedError(absl::StrCat(partition_.ToString(), ": truncated"));
     if ((this->*durable_end)() >= offset) co_return absl::OkStatus();
     SLIP_CO_RETURN_IF_ERROR(Usable());
+
+    if (const auto write = flush == &PartitionLog::SyncRecords ? AddJournalEntry() : std::nullopt) {
+      const Offset end = log_end_offset_;
+      const absl::Status committed = co_await journaled_->journal().Commit(queue.For(log_dir_key()), *write);
+      SLIP_CO_RETURN_IF_ERROR(FailUnlessOk(committed, "cannot flush"));
+      if (truncations == truncations_.value()) synced_offset_ = std::max(synced_offset_, end);
+      continue;
+    }
+
     if (is_flushing() || is_syncing_records_) {
       co_await FlushEnded();
       continue;

@@ -47,6 +47,7 @@ absl::Status PartitionLog::RebuildFrom(const RemoteLogState& state, absl::Functi
   SLIP_RETURN_IF_ERROR(CheckState(state));
   SLIP_ASSIGN_OR_RETURN(ProducerStateTable producers,
                         ProducersFromSnapshot(AsBytes(state.producer_snapshot), state.next_offset));
+  SLIP_RETURN_IF_ERROR(ForgetJournalEntries());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> names, io_.Open(directory_, OpenMode::kDirectory));
   SLIP_RETURN_IF_ERROR(ReplaceFile(io_, ProducerSnapshotPath(directory_, state.next_offset), state.producer_snapshot));
   truncations_.Raise();

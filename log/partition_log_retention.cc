@@ -11,6 +11,7 @@
 #include "log/dir/reserved_room.h"
 #include "log/io/disk_call.h"
 #include "log/io/open_files.h"
+#include "log/journal/journaled_log.h"
 #include "log/partition_log.h"
 #include "log/segment/segment.h"
 
@@ -87,6 +88,7 @@ void PartitionLog::ReleaseFilesIfIdle() {
   // Seal writes the largest timestamp to the time index, and gives back the room and memory of direct writes.
   if (is_idle_ && active().loaded()) is_idle_ = active().Seal().ok();
   if (!is_idle_) return;
+  if (journaled_ != nullptr) journaled_->Pause();
 
   if (reservation_ != nullptr) reservation_->Cancel();
   if (open_segment_ != nullptr) std::exchange(open_segment_, nullptr)->ReleaseUnlessUnsynced();

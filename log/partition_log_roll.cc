@@ -9,6 +9,7 @@
 #include "log/base/trouble.h"
 #include "log/dir/reserved_room.h"
 #include "log/io/disk_call.h"
+#include "log/journal/journaled_log.h"
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
 #include "log/producer_state_loading.h"
@@ -78,6 +79,7 @@ absl::Status PartitionLog::RollNow() {
 
 // Appends wait meanwhile, so all files change in one trip to a disk thread.
 absl::Status PartitionLog::StartSegment(Offset base_offset, absl::FunctionRef<absl::Status()> seal) {
+  if (journaled_ != nullptr) journaled_->Pause();
   const Offset end = std::max(base_offset, producers_.end_offset());  // the segment may start after a gap
   const bool needs_snapshot =
       NeedsSnapshotAt(end) && IsBaseSnapshotDue(producers_, segments_, snapshots_, log_start_offset_, config_);

@@ -115,6 +115,7 @@ absl::Status PartitionLog::TruncateTo(Offset offset) {
   // next, which may have another history.
   const bool starts_in_segment = log_start_offset_ > segments_.front()->base_offset();
   if (starts_in_segment && offset <= log_start_offset_) return TruncateFullyAndStartAt(offset);
+  SLIP_RETURN_IF_ERROR(ForgetJournalEntries());
   const size_t keep = FloorSegment(offset) + 1;
   SLIP_RETURN_IF_ERROR(FindDamageBeforeCut(keep - 1, offset));
   // The log may have the only intact records after the damage, and as a member of the ISR it may be elected.
@@ -172,6 +173,7 @@ absl::Status PartitionLog::TruncateFullyAndStartAt(Offset offset) {
   SLIP_RETURN_IF_ERROR(Usable());
   if (offset < Offset{0})
     return absl::InvalidArgumentError(absl::StrCat(partition_.ToString(), ": cannot start at offset ", offset.value));
+  SLIP_RETURN_IF_ERROR(ForgetJournalEntries());
   std::unique_ptr<File> names;  // to sync, so that no power cut brings the records back
   if (size_bytes() > 0) {
     SLIP_ASSIGN_OR_RETURN(names, io_.Open(directory_, OpenMode::kDirectory));

@@ -111,17 +111,6 @@ absl::StatusOr<std::shared_ptr<File>> WriteProducerSnapshot(FileIo& io, const st
   });
 }
 
-absl::StatusOr<std::vector<Offset>> ListProducerSnapshots(FileIo& io, const std::filesystem::path& directory) {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, io.List(directory, /*directories=*/false));
-  std::vector<Offset> offsets;
-  for (const std::string& name : names) {
-    if (!absl::EndsWith(name, kSnapshotSuffix)) continue;
-    if (const std::optional<Offset> offset = OffsetFromFileName(name)) offsets.push_back(*offset);
-  }
-  std::ranges::sort(offsets);
-  return offsets;
-}
-
 absl::StatusOr<ProducerStateTable> LoadProducerSnapshot(FileIo& io, const std::filesystem::path& directory,
                                                         std::vector<Offset>& snapshots, Offset bound, Offset start) {
   for (size_t i = snapshots.size(); i-- > 0;) {

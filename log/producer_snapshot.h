@@ -41,9 +41,6 @@ absl::StatusOr<std::shared_ptr<File>> WriteProducerSnapshot(FileIo& io, const st
 absl::StatusOr<std::shared_ptr<File>> WriteProducerSnapshot(FileIo& io, const std::filesystem::path& directory,
                                                             Offset end, const std::string& content);
 
-// Returns the offsets of the snapshots in the directory, rising.
-absl::StatusOr<std::vector<Offset>> ListProducerSnapshots(FileIo& io, const std::filesystem::path& directory);
-
 // Loads the newest sound one of `snapshots` (rising) within `start` and `bound`. Removes damaged ones, from the list
 // too (LOG-46). If there is none, returns an empty table that ends at `start`.
 absl::StatusOr<ProducerStateTable> LoadProducerSnapshot(FileIo& io, const std::filesystem::path& directory,

@@ -58,14 +58,14 @@ part_tsan() {
   run_ctest tsan -C long -L '^cxx$'
   TSAN_OPTIONS=halt_on_error=1 run_ctest tsan -C long -R '^(copy_threads|mirror_on_threads)$'
   setup kafka
-  install_kafka 4.1.0
+  install_kafka 4.4.0
   SLIPSTREAM=build/tsan/slipstream TSAN_OPTIONS=suppressions=$PWD/tests/support/tsan.supp unittest tests.system.threads.long_races
 }
 
 # a leader on a frozen disk gives way, one on a busy disk stays, and the other log dirs of join keep working; needs root and loop devices
 part_frozen() {
   setup disk
-  program_and_kafka 4.1.0
+  program_and_kafka 4.4.0
   unittest tests.system.threads.long_frozen_disk tests.system.threads.long_hung_leader
 }
 
@@ -79,7 +79,7 @@ part_mutants() {
 # each kind of damage to each kind of object in a backup, through each command
 part_sabotage() {
   local failed=0
-  program_and_kafka 4.1.0
+  program_and_kafka 4.4.0
   scripts/build release slipstream_c
   python3 -B -m tests.system.sabotage lead || failed=1
   python3 -B -m tests.system.sabotage kafka || failed=1
@@ -91,7 +91,7 @@ part_sabotage() {
 
 # mirror, link and backup raise no false alarm in three runs of SLIPSTREAM_ENDURANCE_MINUTES (20) with real Kafka
 part_endurance() {
-  program_and_kafka 2.4.1 4.1.0
+  program_and_kafka 2.4.1 4.4.0
   unittest tests.system.sabotage.endurance
 }
 
@@ -99,7 +99,7 @@ part_endurance() {
 # and promote with each of three Kafka brokers killed
 part_chaos() {
   local failed=0
-  program_and_kafka 4.1.0
+  program_and_kafka 4.4.0
   unittest tests.system.chaos.long_broker_down || failed=1
   python3 -B -m tests.system.chaos --seed "$RANDOM" --count "${SLIPSTREAM_CHAOS_SEEDS:-10}" || failed=1
   return "$failed"
@@ -109,7 +109,7 @@ part_chaos() {
 # and find a planted loss
 part_judges() {
   program_and_kafka 4.4.0
-  SLIPSTREAM_KAFKA_VERSION=4.4.0 SLIPSTREAM_JUDGE_RUNS=${SLIPSTREAM_JUDGE_RUNS:-10} \
+  SLIPSTREAM_JUDGE_RUNS=${SLIPSTREAM_JUDGE_RUNS:-10} \
     unittest tests.system.kafka.test_judges tests.system.kafka.long_planted_loss
 }
 
@@ -132,14 +132,14 @@ part_jobs() {
 # mirror and by a link; needs Go 1.27
 part_move() {
   setup test
-  program_and_kafka 4.1.0
-  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.system.kafka.long_whole_move
+  program_and_kafka 4.4.0
+  unittest tests.system.kafka.long_whole_move
 }
 
 # returning replicas and deleted records: on Kafka, and with join beside it
 part_replicas() {
   program_and_kafka 4.4.0
-  SLIPSTREAM_KAFKA_VERSION=4.4.0 unittest tests.system.kafka.test_equal_replicas
+  unittest tests.system.kafka.test_equal_replicas
 }
 
 # members of commit 01892e27 run beside new ones through a rolling upgrade; rolling restarts with large tables
@@ -171,16 +171,16 @@ part_level() {
 # mirror, restore and link store the notes of 10,000 topics with long names on real Kafka, and resume what an
 # older commit began; each spelling of a selection in a link and in promote
 part_notes() {
-  program_and_kafka 4.1.0
+  program_and_kafka 4.4.0
   build_older fc9cbe7a
-  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.system.kafka.long_older_copies tests.system.kafka.long_link_selections tests.system.kafka.long_many_notes
+  unittest tests.system.kafka.long_older_copies tests.system.kafka.long_link_selections tests.system.kafka.long_many_notes
 }
 
 # join and a link name what limits them, with real Kafka; follow and restore name a slow disk
 part_waits() {
   setup disk
-  program_and_kafka 4.1.0
-  SLIPSTREAM_KAFKA_VERSION=4.1.0 unittest tests.system.kafka.long_slow_parts
+  program_and_kafka 4.4.0
+  unittest tests.system.kafka.long_slow_parts
 }
 
 # 2,000 requests of restore and consume agree with a model
@@ -193,7 +193,7 @@ part_restores() {
 # 5,000 versions of schemas are copied through kills and 429s, and a link promotes with schemas; needs Go 1.27
 part_schemas() {
   setup test
-  program_and_kafka 4.1.0
+  program_and_kafka 4.4.0
   SLIPSTREAM_TEST_SCHEMAS=5000 unittest tests.tools.mirror.schemas.test_copy tests.system.kafka.long_link_schemas
 }
 
@@ -219,7 +219,7 @@ part_soak() {
 # kube-apiserver and kube-controller-manager in PATH, or micromamba to install them
 part_chart() {
   command -v kube-apiserver > /dev/null || install_kubernetes
-  program_and_kafka 4.1.0
+  program_and_kafka 4.4.0
   python3 -B -m tests.tools.backup.s3_server
   unittest tests/packaging/chart/test_*.py
 }
@@ -229,7 +229,7 @@ part_chart() {
 part_release() {
   scripts/release
   setup kafka logins
-  install_kafka 4.1.0
+  install_kafka 4.4.0
   unittest tests/packaging/release/test_*.py
   tests/packaging/in_fresh_debian build/dist/slipstream_*_amd64.deb
 }

@@ -157,7 +157,8 @@ std::string Printable(absl::string_view text) {
   std::string printable;
   printable.reserve(text.size());
   while (!text.empty()) {
-    const size_t bytes = PrintableCharacterBytes(text);
+    const auto ascii_end = std::ranges::find_if(text, [](char c) { return c < ' ' || c > '~'; });
+    const size_t bytes = ascii_end > text.begin() ? ascii_end - text.begin() : PrintableCharacterBytes(text);
     if (bytes > 0) {
       absl::StrAppend(&printable, text.substr(0, bytes));
     } else {

@@ -14,22 +14,6 @@ namespace slipstream {
 // Who has sent a fetch, from the view of one partition.
 enum class FetchingReplica { kConsumer, kInSync, kOutOfSync };
 
-// What one partition adds to a fetch that waits for its minimum bytes.
-struct ParkedShare {
-  bool completes = false;  // the leader responds now, whatever the other partitions have
-  uint64_t bytes = 0;      // counted towards the minimum; 0 if `completes` is set
-  bool operator==(const ParkedShare&) const = default;
-};
-
-// Returns a partition's share of a waiting fetch (RQ-09). A withheld partition adds nothing: otherwise it would
-// complete the fetch, the response would lack its records, and the follower would fetch again at once, forever.
-// `on_older_segment`: the fetch offset is in an older segment than the log end; that completes the fetch.
-inline ParkedShare ShareOfParkedFetch(bool withheld, bool on_older_segment, uint64_t bytes_available) {
-  if (withheld) return {};
-  if (on_older_segment) return {.completes = true, .bytes = 0};
-  return {.completes = false, .bytes = bytes_available};
-}
-
 class LeaderThrottle : public ReplicaThrottle {
  public:
   using ReplicaThrottle::ReplicaThrottle;

@@ -15,12 +15,6 @@ namespace slipstream {
 
 inline constexpr int64_t kUnlimitedRate = std::numeric_limits<int64_t>::max();  // bytes per second
 
-// Returns the value of leader.replication.throttled.rate and the like that applies: the broker's own, else the
-// cluster's default.
-inline int64_t EffectiveBound(std::optional<int64_t> broker, std::optional<int64_t> cluster_default) {
-  return broker.value_or(cluster_default.value_or(kUnlimitedRate));
-}
-
 class ReplicationQuota {
  public:
   using TimePoint = SampledRate::TimePoint;

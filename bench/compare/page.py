@@ -32,8 +32,9 @@ CHART = "delay-against-load.svg"  # beside the page
 WORK = ROOT / "build" / "compare"
 RELEASE_FLAGS = "-O2 -DNDEBUG"  # as in scripts/release
 PROGRAM_SOURCES = (".", *(f":!{path}" for path in ("*.md", ".ci", ".github", "bench", "docs", "packaging", "scripts", "tests")))
-FILES_BESIDE_PROGRAM = (("appends", "append_replica"), ("embedders", "c_broker"), ("embedders", "libslipstream.so"),
-                        ("clients", "libslipstream.so"), ("floor", "bare_broker"))  # with the run that needs each
+FILES_BESIDE_PROGRAM = (("appends", "append_replica"), ("languages", "append_replica"), ("languages", "libslipstream.so"),
+                        ("embedders", "c_broker"), ("embedders", "libslipstream.so"), ("clients", "libslipstream.so"),
+                        ("floor", "bare_broker"))  # with the run that needs each
 RUN_SECONDS_MAX, END_SECONDS_MAX = 3600, 120
 
 

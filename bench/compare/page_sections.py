@@ -34,6 +34,7 @@ def only(*cases: str) -> str:
 TRANSITIONS = (STEADY, ELECTION, KILL, RETURN)
 RUNS = {
     "appends": Run("appends", "--scale 0.01 --rounds 1"),
+    "languages": Run("appends --languages", "--scale 0.01 --rounds 1"),
     "embedders": Run("replication --only c-broker --only go-broker", "--scale 0.01 --rounds 1"),
     "clients": Run("replication --only java --who lead --who library --who kafka --kafka-warm-up 45", "--scale 0.01 --rounds 1"),
     "floor": Run("replication --only floor --who bare --who lead", "--scale 0.01 --rounds 1"),
@@ -50,11 +51,11 @@ RUNS = {
     "partitions": Run("large --only growth --scale 0.4", "--scale 0.02 --idle-seconds 1"),
     "backup": Run("backup --brief --gb 1.5 --rounds 3", "--gb 0.05 --rounds 1"),
 }
-LIBRARY_RUNS = {"appends", "embedders"}  # their peers need less installed than those of the others
+LIBRARY_RUNS = {"appends", "languages", "embedders"}  # their peers need less installed than those of the others
 FOLLOW, BACKUP = "slipstream follow", "slipstream backup"
 COPIERS = {FOLLOW: "`follow`", MIRROR: "`mirror`", LINK: "link", FRANZ_GO: "franz-go", MIRROR_MAKER: "MirrorMaker 2",
            REPLICATION: "Kafka's replication"}
-BROKERS = {"lead": "`lead`", "join": "`join`", "library": "the library", "kafka": "Kafka", "bare": "bare", "dragonboat": "dragonboat"}
+BROKERS = {"lead": "`lead`", "join": "`join`", "library": "the library", "kafka": "Kafka", "bare": "bare"}
 LOADED_BROKERS = ("lead", "kafka")  # in the run "replication"
 PEERS = (FRANZ_GO, MIRROR_MAKER)
 PEAK = "peak RSS MiB"
@@ -117,14 +118,22 @@ def latencies(results: Results, *names: str) -> list[str]:
 
 
 def beside_dragonboat(results: Results) -> str:
-    def row(shape: str, who: str) -> list[str]:
-        rate, *others = results.cells([replicas.RATE, replicas.MEDIAN, replicas.P99, replicas.CPU, replicas.FSYNCS], shape, who)
-        return [shape, BROKERS[who], f"{float(rate):,.0f}", *others]
+    def row(shape: str) -> list[str]:
+        ours, theirs = (results.cells([replicas.RATE, replicas.P99, replicas.CPU], shape, who) for who in ("library", appends.DRAGONBOAT))
+        rates = [float(ours[0]), float(theirs[0])]
+        return [shape, *(f"{rate:,.0f}" for rate in rates), f"{rates[0] / rates[1]:.1f}", ours[1], theirs[1], ours[2], theirs[2]]
 
     caption = (f"each figure covers {replicas.WINDOW_SECONDS} seconds, or {replicas.WINDOW_SECONDS * replicas.PAYLOAD_BYTES_PER_SECOND / 1e6:.0f} MB "
                "of writes if that is sooner; median of 3.")
-    return section("appends", caption, ["load", "replicas", "writes/s", "median, µs", "p99, µs", "CPU for a write, µs", "fsyncs for 1,000 writes"],
-                   [row(shape, who) for shape in appends.CASE.shapes for who in ("library", appends.DRAGONBOAT)], text_columns=2)
+    return section("appends", caption, ["load", "writes/s", "dragonboat", "ratio", "p99, µs", "dragonboat", "CPU for a write, µs", "dragonboat"],
+                   [row(shape) for shape in appends.CASE.shapes])
+
+
+def languages(results: Results) -> str:
+    labels = {"library": "C++", appends.IN_C: "C", appends.IN_RUST: "Rust", appends.IN_GO: "Go", appends.DRAGONBOAT: "dragonboat",
+              appends.GO_GOROUTINES: "Go, goroutines", appends.DRAGONBOAT_GOROUTINES: "dragonboat, goroutines"}
+    rows = [[shape, *(f"{float(results.cells([replicas.RATE], shape, who)[0]):,.0f}" for who in labels)] for shape in appends.LANGUAGES.shapes]
+    return section("languages", "writes/s in the same windows; median of 3.", ["load", *labels.values()], rows)
 
 
 def beside_lead(results: Results) -> str:
@@ -292,6 +301,7 @@ class Section(NamedTuple):
 
 SECTIONS = {
     "appends": Section("appends", beside_dragonboat),
+    "languages": Section("languages", languages),
     "embedders": Section("embedders", beside_lead),
     "clients": Section("clients", clients),
     "floor": Section("floor", beside_bare),

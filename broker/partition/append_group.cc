@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/io/threaded_queue.h"
 #include "session/producer/record_fate.h"
 
 namespace slipstream {
@@ -13,8 +12,8 @@ namespace {
 
 // Batches up to this size are copied together: that costs less than a write for each. Larger ones are copied only if
 // they are borrowed, since the log writes offsets and its leader epoch into a run.
-constexpr size_t kGroupedBatchBytesMax = 8 << 10;
-constexpr size_t kRunBytesMax = kWriteNowBytesMax;
+constexpr size_t kGroupedBatchBytesMax = 64 << 10;
+constexpr size_t kRunBytesMax = 256 << 10;
 constexpr size_t kKeptBufferBytesMax = 2 << 20;
 
 // Returns kNone if the batch can be appended as far as transactions are concerned.
@@ -116,8 +115,7 @@ bool AppendGroup::Admit() {
 // A batch above segment.bytes gets a run of its own, because the log refuses the whole run.
 bool AppendGroup::HasRoomFor(const BatchAppend& append) const {
   if (run_.empty()) return true;
-  const size_t bytes_max = std::min(append.is_borrowed() ? kRunBytesMax : kGroupedBatchBytesMax,
-                                    static_cast<size_t>(partition_->log.config().segment_bytes));
+  const size_t bytes_max = std::min(kGroupedBatchBytesMax, static_cast<size_t>(partition_->log.config().segment_bytes));
   const size_t bytes = append.batch().size();
   return std::max(bytes, first_bytes_) <= bytes_max && run_.size() + bytes <= kRunBytesMax;
 }

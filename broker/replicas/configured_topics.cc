@@ -4,6 +4,7 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 #include <vector>
@@ -55,8 +56,9 @@ ConfiguredTopics::ConfiguredTopics(BrokerId self, const TopicConfig& defaults, L
 void ConfiguredTopics::Load() {
   std::vector<std::optional<std::set<Uuid>>> files;
   std::set<Uuid> listed;
-  bool is_damaged = false;
+  bool is_damaged = false, needs_file = DeletesOrCompacts(defaults_.log);
   for (const std::filesystem::path& log_dir : logs_.online_directories()) {
+    needs_file = needs_file && !logs_.io(log_dir).Exists(log_dir / kFile);
     if (const auto& ids = files.emplace_back(ReadConfiguredIds(logs_.io(log_dir), log_dir / kFile))) {
       listed.insert(ids->begin(), ids->end());
       continue;
@@ -77,8 +79,10 @@ void ConfiguredTopics::Load() {
     topic.partitions.emplace(partition.partition, false);
     topic.is_configured = is_damaged || listed.contains(id);
     if (topic.is_configured) stored_.insert(id);
+    if (needs_file) waiting_.emplace(id, partition.topic);
   }
-  if (std::ranges::any_of(files, [this](const auto& ids) { return ids != stored_; })) ++changes_;
+  wait_until_ = logs_.clock().Now() + kWaitWithoutFile;
+  if (needs_file || std::ranges::any_of(files, [this](const auto& ids) { return ids != stored_; })) ++changes_;
 }
 
 void ConfiguredTopics::Configure(const std::string& topic, const TopicConfig& config, const Uuid& topic_id) {
@@ -128,6 +132,11 @@ TopicConfig ConfiguredTopics::ConfigOf(const std::string& topic) {
                "had its own settings before the restart; it keeps all its records until you call Configure");
     return KeepingAllRecords(defaults_);
   }
+  if (waiting_.contains(id) && IsWaiting()) {
+    ReportOnce(known, NoticeSeverity::kWarning, topic,
+               "may have had its own settings; it keeps all its records for 10 minutes, or until you call Configure");
+    return KeepingAllRecords(defaults_);
+  }
   if (DeletesOrCompacts(defaults_.log)) {
     ReportOnce(
         known, NoticeSeverity::kWarning, topic,
@@ -136,6 +145,11 @@ TopicConfig ConfiguredTopics::ConfigOf(const std::string& topic) {
     ReportOnce(known, NoticeSeverity::kInfo, topic, "has the default settings; call Configure to change them");
   }
   return defaults_;
+}
+
+std::vector<std::string> ConfiguredTopics::TopicsThatHaveWaited() const {
+  if (IsWaiting()) return {};
+  return std::ranges::to<std::vector>(std::views::values(waiting_));
 }
 
 void ConfiguredTopics::ReportOnce(Topic& topic, NoticeSeverity severity, const std::string& name, const char* what) {
@@ -225,13 +239,13 @@ void ConfiguredTopics::UpdateStored(const Uuid& topic_id, const Topic& topic) {
 
 bool ConfiguredTopics::NeedsSave() const {
   const std::lock_guard guard(mutex_);
-  return saved_ < changes_;
+  return saved_ < changes_ && !IsWaiting();
 }
 
 void ConfiguredTopics::Save() {
   const std::lock_guard saving(save_mutex_);
   std::unique_lock lock(mutex_);
-  if (saved_ == changes_) return;
+  if (saved_ == changes_ || IsWaiting()) return;
   const uint64_t changes = changes_;
   const std::set<Uuid> ids = stored_;
   lock.unlock();

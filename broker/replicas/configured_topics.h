@@ -6,6 +6,7 @@
 //   for settings:  Configure, Save, ReplicaManager::Configure
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -13,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "broker/metadata_delta.h"
 #include "broker/replicas/replica_fences.h"
@@ -31,6 +33,10 @@ class ConfiguredTopics {
   // file.
   static constexpr char kFile[] = "slipstream-configured-topics";
 
+  // Log dirs without the file do not say which topics had settings. Where the defaults would delete records, their
+  // topics keep all for this long, or until Configure. Only then is the file written.
+  static constexpr std::chrono::minutes kWaitWithoutFile{10};
+
   // Reads the files, and drops the ids without a log. If a file is damaged, all logs count as configured. Blocking.
   // REQUIRES: no other thread uses `logs` or `fences` meanwhile; both outlive the last call.
   ConfiguredTopics(BrokerId self, const TopicConfig& defaults, LogManager& logs, const ReplicaFences& fences,
@@ -41,6 +47,9 @@ class ConfiguredTopics {
   void Configure(const std::string& topic, const TopicConfig& config, const Uuid& topic_id = {});
   // Returns the settings for the replicas that have a role. Reports once for each topic that its own are missing.
   TopicConfig ConfigOf(const std::string& topic);
+
+  // Returns the topics that have waited for kWaitWithoutFile, so that their settings must be applied again.
+  std::vector<std::string> TopicsThatHaveWaited() const;
 
   void BeforeApply(const MetadataDelta& delta);  // REQUIRES: the caller has the LogsTurn
   void AfterApply(const MetadataDelta& delta, const DeltaResult& result);
@@ -69,6 +78,7 @@ class ConfiguredTopics {
   };
 
   void Load();
+  bool IsWaiting() const { return !waiting_.empty() && logs_.clock().Now() < wait_until_; }
   // REQUIRES: mutex_ is held.
   Uuid CurrentId(const std::string& topic, const Name& name) const;
   void NoteId(const std::string& topic, const Uuid& topic_id);
@@ -83,6 +93,8 @@ class ConfiguredTopics {
   LogManager& logs_;
   const ReplicaFences& fences_;
   const Notice notice_;
+  std::map<Uuid, std::string> waiting_;  // see kWaitWithoutFile; only Load changes these two
+  Clock::TimePoint wait_until_;
 
   mutable std::mutex mutex_;  // of the next four; never held while a disk works
   std::map<std::string, Name> names_;

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "embed/c/c_types.h"
+#include "embed/c/record_copies.h"
 #include "slipstream/records.h"
 
 struct slipstream_reader {
@@ -22,6 +23,7 @@ struct ReaderAllocation final : Allocated<slipstream_reader> {
   RecordReader reader;
   RecordReader::Record record;
   std::vector<slipstream_header> headers;
+  RecordCopies copies;
 };
 
 slipstream_reader* MakeReader(const void* batches, size_t length, int64_t from, const slipstream_aborted_range* aborted,
@@ -32,23 +34,16 @@ slipstream_reader* MakeReader(const void* batches, size_t length, int64_t from, 
       ->shown();
 }
 
-std::optional<std::string> ReadBytes(const slipstream_bytes& bytes, const char* name) {
-  if (bytes.data == nullptr && bytes.length == 0) return std::nullopt;
-  return std::string(&Need(static_cast<const char*>(bytes.data), name), bytes.length);
-}
-
 std::vector<Replicas::Record> ReadRecords(const slipstream_record* records, size_t count) {
   if (count == 0) RefuseArgument("count is 0, but a batch needs a record");
   std::vector<Replicas::Record> all;
   for (const slipstream_record& record : ReadStructs(records, count, "records")) {
-    all.push_back({ReadBytes(record.key, "key.data"), ReadBytes(record.value, "value.data"),
-                   record.timestamp > 0 ? record.timestamp : -1});
-    if (record.header_count > 0) Need(record.headers, "headers");
-    for (const slipstream_header& header : std::span(record.headers, record.header_count)) {
-      const char& key = Need(static_cast<const char*>(header.key.data), "headers: key.data");
-      all.back().headers.push_back(
-          {std::string(&key, header.key.length), ReadBytes(header.value, "headers: value.data")});
-    }
+    Replicas::RecordRequest read;
+    ReadRecord(record, read);
+    Replicas::Record& copy = all.emplace_back(Replicas::Record{.timestamp = read.timestamp});
+    copy.key = read.key;
+    copy.value = read.value;
+    for (const auto& [key, value] : read.headers) copy.headers.emplace_back(std::string(key)).value = value;
   }
   return all;
 }
@@ -143,6 +138,21 @@ slipstream_code slipstream_reader_next(slipstream_reader* reader, const slipstre
                       .key = ShowBytes(owner.record.key),
                       .value = ShowBytes(owner.record.value)};
     *record = &reader->record;
+  });
+}
+
+// The records before corrupt bytes come first, and the next call fails.
+slipstream_code slipstream_reader_next_records(slipstream_reader* reader, const slipstream_records** records,
+                                               slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(records, "records");
+    auto& owner = static_cast<ReaderAllocation&>(*Allocation::Of(&Need(reader, "reader")));
+    owner.copies.Clear();
+    while (!owner.copies.is_full() && owner.reader.Next(owner.record)) owner.copies.Add(owner.record);
+
+    const slipstream_records& shown = owner.copies.Show();
+    if (shown.count == 0 && !owner.reader.error().empty()) throw Failure{SLIPSTREAM_FAILED, -1, owner.reader.error()};
+    *records = &shown;
   });
 }
 

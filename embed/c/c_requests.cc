@@ -1,4 +1,5 @@
 // The functions of slipstream/c/requests.h.
+#include <absl/container/inlined_vector.h>
 #include <absl/strings/str_cat.h>
 
 #include <array>
@@ -146,6 +147,36 @@ Replicas::AppendRequest ToAppendRequest(const slipstream_append_request& given, 
   return append;
 }
 
+Replicas::RecordRequest ToRecordRequest(const slipstream_append_request& given, const slipstream_record& record,
+                                        AppendEvent& event) {
+  Replicas::AppendRequest terms = ToAppendRequest(given, {}, event);
+  Replicas::RecordRequest request{.partition = std::move(terms.partition),
+                                  .acks = terms.acks,
+                                  .timeout = terms.timeout,
+                                  .leader_epoch = terms.leader_epoch,
+                                  .flush = terms.flush,
+                                  .topic_id = terms.topic_id};
+  ReadRecord(record, request);
+  return request;
+}
+
+// Does not throw, since earlier records of the call have begun.
+void BeginRecord(slipstream_replicas& handle, const Replicas::RecordRequest& request,
+                 std::unique_ptr<AppendEvent> event) {
+  AppendEvent* const waiting = event.release();
+  try {
+    handle.replicas->AppendRecord(request, [events = &handle.events, waiting](const auto& status, int64_t offset) {
+      waiting->SetResult(status);
+      waiting->Fill({.offset = offset});
+      events->Push(std::unique_ptr<Event>(waiting));
+    });
+  } catch (const std::bad_alloc&) {
+    waiting->SetResult(slipstream_error{SLIPSTREAM_FAILED, -1, "out of memory"});
+    waiting->Fill({});
+    handle.events.PushAndWake(std::unique_ptr<Event>(waiting));
+  }
+}
+
 Replicas::ReadRequest ToReadRequest(const slipstream_read_request& given) {
   CheckFlags(given.flags,
              SLIPSTREAM_CHECK_LEADER_EPOCH | SLIPSTREAM_CHECK_LAST_EPOCH | SLIPSTREAM_READ_UNCOMMITTED |
@@ -175,6 +206,26 @@ std::vector<Replicas::Partition> ReadPartitions(const slipstream_partition* give
 }  // namespace
 
 extern "C" {
+
+slipstream_code slipstream_replicas_append_records(slipstream_replicas* replicas,
+                                                   const slipstream_append_request* requests,
+                                                   const slipstream_record* records, size_t count,
+                                                   slipstream_error* error) {
+  return Call(error, [&] {
+    slipstream_replicas& handle = NeedOpen(replicas, "replicas");
+    absl::InlinedVector<std::pair<Replicas::RecordRequest, std::unique_ptr<AppendEvent>>, 1> appends;
+    for (size_t i = 0; i < count; ++i) {
+      const slipstream_append_request given = ReadElement(requests, i, "requests");
+      auto event = std::make_unique<AppendEvent>(given.tag);
+      Replicas::RecordRequest request = ToRecordRequest(given, ReadElement(records, i, "records"), *event);
+      appends.emplace_back(std::move(request), std::move(event));
+    }
+
+    const std::shared_lock guard(handle.beginning);
+    if (handle.is_closed) RefuseClosed();
+    for (auto& [request, event] : appends) BeginRecord(handle, request, std::move(event));
+  });
+}
 
 slipstream_code slipstream_replicas_append(slipstream_replicas* replicas, const slipstream_append_request* request,
                                            const void* batch, size_t length, const char* transactional_id,

@@ -47,6 +47,20 @@ Replicas::State ReadState(const slipstream_state& state) {
           .earlier_replicas = state.earlier_replicas};
 }
 
+void ReadRecord(const slipstream_record& record, Replicas::RecordRequest& into) {
+  const auto view = [](const slipstream_bytes& bytes, const char* name) -> std::optional<std::string_view> {
+    if (bytes.data == nullptr && bytes.length == 0) return std::nullopt;
+    return std::string_view(&Need(static_cast<const char*>(bytes.data), name), bytes.length);
+  };
+  into.key = view(record.key, "key.data");
+  into.value = view(record.value, "value.data");
+  into.timestamp = record.timestamp > 0 ? record.timestamp : -1;
+  for (const slipstream_header& header : ReadArray(record.headers, record.header_count, "headers")) {
+    const char& key = Need(static_cast<const char*>(header.key.data), "headers: key.data");
+    into.headers.push_back({{&key, header.key.length}, view(header.value, "headers: value.data")});
+  }
+}
+
 slipstream_partition ShowPartition(const std::string& topic, int32_t index) {
   slipstream_partition shown{.index = index};
   topic.copy(shown.topic, sizeof shown.topic - 1);

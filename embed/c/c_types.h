@@ -26,6 +26,7 @@ std::chrono::milliseconds ReadDuration(int32_t milliseconds, const char* name);
 std::chrono::milliseconds ReadTimeout(int32_t timeout_ms);  // 0: 30 seconds
 std::vector<int32_t> ReadIds(const slipstream_ids& ids, const char* name);
 Replicas::State ReadState(const slipstream_state& state);
+void ReadRecord(const slipstream_record& record, Replicas::RecordRequest& into);  // copies no bytes
 
 slipstream_partition ShowPartition(const std::string& topic, int32_t index);
 slipstream_ids ShowIds(const std::vector<int32_t>& ids);  // throws if they are too many

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "log/base/process_id.h"
 #include "slipstream/follower.h"
 #include "slipstream/replicas.h"
 #include "slipstream/slipstream.h"
@@ -66,7 +67,7 @@ T& NeedResult(T* pointer, const char* name) {
 // Throws a Failure in a child of fork: the handle's threads are not there.
 template <class Handle>
 Handle& NeedOwn(Handle* handle, const char* name) {
-  if (Need(handle, name).process != ::getpid()) RefuseChildOfFork();
+  if (Need(handle, name).process != ProcessId()) RefuseChildOfFork();
   return *handle;
 }
 // Throws a Failure unless the handle is open.
@@ -130,22 +131,25 @@ bool TryToReadStruct(const char* given, size_t size, Struct& read) {
   return true;
 }
 
+// Reads one struct of an array, in which all have the size of the first.
+template <class Struct>
+Struct ReadElement(const Struct* given, size_t place, const char* name) {
+  const size_t size = ReadSize(given, kFirstSize<Struct>, sizeof(Struct), name);
+  const char* const bytes = reinterpret_cast<const char*>(given) + place * size;
+  if (Struct read{}; TryToReadStruct(bytes, size, read)) return read;
+
+  // Only a wrong element needs a name.
+  const std::string element = std::string(name) + "[" + std::to_string(place) + "]";
+  if (ReadSize(bytes, kFirstSize<Struct>, sizeof(Struct), element.c_str()) != size)
+    RefuseArgument(element + " has another size than the first element");
+  return ReadStruct(reinterpret_cast<const Struct*>(bytes), element.c_str());
+}
+
 template <class Struct>
 std::vector<Struct> ReadStructs(const Struct* given, size_t count, const char* name) {
   std::vector<Struct> all;
-  if (count == 0) return all;
-  const size_t size = ReadSize(given, kFirstSize<Struct>, sizeof(Struct), name);
   all.reserve(std::min(count, kReservedStructsMax));
-  for (size_t i = 0; i < count; ++i) {
-    const char* const bytes = reinterpret_cast<const char*>(given) + i * size;
-    if (TryToReadStruct(bytes, size, all.emplace_back())) continue;
-
-    // Only a wrong element needs a name.
-    const std::string element = std::string(name) + "[" + std::to_string(i) + "]";
-    if (ReadSize(bytes, kFirstSize<Struct>, sizeof(Struct), element.c_str()) != size)
-      RefuseArgument(element + " has another size than the first element");
-    all.back() = ReadStruct(reinterpret_cast<const Struct*>(bytes), element.c_str());
-  }
+  for (size_t i = 0; i < count; ++i) all.push_back(ReadElement(given, i, name));
   return all;
 }
 

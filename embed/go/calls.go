@@ -20,6 +20,7 @@ type calls struct {
 
 	waitersLock sync.Mutex
 	waiters     map[C.uint64_t]*waiter // by tag
+	records     openRecords
 }
 
 // A waiter collects the events of one tag, so that their goroutine wakes up once.
@@ -168,9 +169,17 @@ func (queue eventQueue) whenReadable(take func() (isOver bool)) {
 	}
 }
 
+func hasWaiter(event *C.slipstream_event) bool {
+	switch event.kind {
+	case C.SLIPSTREAM_EVENT_APPENDED, C.SLIPSTREAM_EVENT_FETCHED, C.SLIPSTREAM_EVENT_MARKER_WRITTEN, C.SLIPSTREAM_EVENT_DONE:
+		return true
+	}
+	return false
+}
+
 // takeEvents polls until the handle is closed, and then makes later calls fail. dispatch gets the events without a tag.
 func (c *calls) takeEvents(queue eventQueue, dispatch func(*C.slipstream_event)) {
-	var events [64]*C.slipstream_event
+	var events [256]*C.slipstream_event
 	var count C.size_t
 	var failure C.slipstream_error
 	takeAll := func(timeoutMillis C.int32_t) (isOver bool) {
@@ -178,14 +187,21 @@ func (c *calls) takeEvents(queue eventQueue, dispatch func(*C.slipstream_event))
 			if count == 0 {
 				return false
 			}
+			toFree := events[:0]
 			for _, event := range events[:count] {
-				switch event.kind {
-				case C.SLIPSTREAM_EVENT_APPENDED, C.SLIPSTREAM_EVENT_FETCHED, C.SLIPSTREAM_EVENT_MARKER_WRITTEN, C.SLIPSTREAM_EVENT_DONE:
+				switch {
+				case event.tag&recordTag != 0:
+					c.records.report(event)
+					toFree = append(toFree, event)
+				case hasWaiter(event):
 					c.passToWaiter(event)
 				default:
 					dispatch(event)
-					C.slipstream_free(unsafe.Pointer(event))
+					C.slipstream_free(unsafe.Pointer(event)) // at once, since a delivery counts for the follower's buffer
 				}
+			}
+			if len(toFree) > 0 {
+				C.slipstream_events_free(&toFree[0], C.size_t(len(toFree)))
 			}
 			clear(events[:count])
 		}

@@ -5,6 +5,7 @@ import "C"
 
 import (
 	"runtime"
+	"slices"
 	"unsafe"
 )
 
@@ -50,13 +51,16 @@ func bytesFromC(c C.slipstream_bytes) []byte {
 	return append([]byte{}, unsafe.Slice((*byte)(c.data), c.length)...)
 }
 
+func headersToC(headers []Header, pinner *runtime.Pinner) (c []C.slipstream_header) {
+	for _, header := range headers {
+		c = append(c, C.slipstream_header{key: bytesToC([]byte(header.Key), pinner), value: bytesToC(header.Value, pinner)})
+	}
+	return c
+}
+
 func (r Record) toC(pinner *runtime.Pinner) C.slipstream_record {
 	c := C.slipstream_record{size: C.sizeof_slipstream_record, timestamp: C.int64_t(r.Timestamp), key: bytesToC(r.Key, pinner), value: bytesToC(r.Value, pinner)}
-	var headers []C.slipstream_header
-	for _, header := range r.Headers {
-		headers = append(headers, C.slipstream_header{key: bytesToC([]byte(header.Key), pinner), value: bytesToC(header.Value, pinner)})
-	}
-	if len(headers) > 0 {
+	if headers := headersToC(r.Headers, pinner); len(headers) > 0 {
 		pinner.Pin(&headers[0])
 		c.headers, c.header_count = &headers[0], C.uint32_t(len(headers))
 	}
@@ -93,6 +97,7 @@ func MakeBatch(records []Record, producer *BatchProducer) ([]byte, error) {
 func (d Delivery) Records() ([]Record, error) { return Fetched{Batches: d.Batches}.Records(0) }
 
 // Records returns the records from offset `from` on, without markers and without the records of f.Aborted.
+// Their keys and values are copies, of which about 32 KB share an allocation.
 func (f Fetched) Records(from int64) (records []Record, err error) {
 	var pinner runtime.Pinner // the reader keeps the batches
 	defer pinner.Unpin()
@@ -110,14 +115,32 @@ func (f Fetched) Records(from int64) (records []Record, err error) {
 	}
 	defer C.slipstream_free(unsafe.Pointer(reader))
 	for {
-		var c *C.slipstream_record
-		if err := call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_reader_next(reader, &c, e) }); err != nil || c == nil {
+		var c *C.slipstream_records
+		if err := call(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_reader_next_records(reader, &c, e) }); err != nil || c.count == 0 {
 			return records, err
 		}
-		record := Record{Offset: int64(c.offset), Timestamp: int64(c.timestamp), Key: bytesFromC(c.key), Value: bytesFromC(c.value)}
-		for _, header := range unsafe.Slice(c.headers, c.header_count) {
-			record.Headers = append(record.Headers, Header{string(bytesFromC(header.key)), bytesFromC(header.value)})
+		records = appendRecordsFromC(records, c)
+	}
+}
+
+// appendRecordsFromC copies the bytes of all records at once.
+func appendRecordsFromC(records []Record, c *C.slipstream_records) []Record {
+	copied := append([]byte{}, unsafe.Slice((*byte)(c.bytes), c.length)...)
+	part := func(bytes C.slipstream_bytes) []byte {
+		if bytes.data == nil {
+			return nil
+		}
+		begin := uintptr(bytes.data) - uintptr(unsafe.Pointer(c.bytes))
+		return slices.Clip(copied[begin : begin+uintptr(bytes.length)])
+	}
+
+	records = slices.Grow(records, int(c.count))
+	for _, each := range unsafe.Slice(c.items, c.count) {
+		record := Record{Offset: int64(each.offset), Timestamp: int64(each.timestamp), Key: part(each.key), Value: part(each.value)}
+		for _, header := range unsafe.Slice(each.headers, each.header_count) {
+			record.Headers = append(record.Headers, Header{string(part(header.key)), part(header.value)})
 		}
 		records = append(records, record)
 	}
+	return records
 }

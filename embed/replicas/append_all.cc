@@ -27,6 +27,7 @@ void StartAppendAll(std::vector<Replicas::AppendRequest> requests, std::vector<S
   for (size_t part = 0; part < parts.size(); ++part) {
     auto place = parts[part].places.begin();
     for (AppendCall& append : appends[part]) {
+      append.reports_at_once = true;
       append.result = &(*call)[*place++];
       append.done = [call](const Replicas::Status&, const Replicas::Appended&) {
         if (--call->running == 0) delete call;

@@ -27,7 +27,9 @@ void CallDoneAndDelete(AppendCall& call) {
 
   const std::unique_ptr<AppendCall> owner(&call);
   call.in_calls.unlink();
-  if (Replicas::AppendResult* const result = call.result) {
+  if (call.pack != nullptr) {
+    call.pack->Report(call.status, appended.offset);
+  } else if (Replicas::AppendResult* const result = call.result) {
     *result = {std::move(call.status), std::move(appended)};
     call.done(result->status, result->appended);
   } else if (call.done) {
@@ -40,17 +42,22 @@ void CallDoneAndDelete(AppendCall& call) {
 AppendCall::AppendCall(Replicas::AppendRequest&& asked, Done&& on_done)
     : BatchAppend(asked.batch, TermsOf(asked), response), request(std::move(asked)), done(std::move(on_done)) {}
 
+void AppendCall::FinishPack() {
+  Replace(pack->Finish());
+  request.batch = batch();
+}
+
 void AppendCall::OnStage(Stage /*before*/) { shard->OnStage(*this); }
 
 void AppendCalls::Report(EmbedderCalls& embedder) {
   size_t for_embedder = 0;  // at the front
   for (auto next = begin(); next != end();) {
     AppendCall& call = *next++;
-    if (call.result == nullptr && call.done) {
+    if (!call.reports_at_once && (call.done || call.pack != nullptr)) {
       ++for_embedder;
       continue;
     }
-    if (call.result != nullptr) PostFirst(std::exchange(for_embedder, 0), embedder);
+    if (call.reports_at_once) PostFirst(std::exchange(for_embedder, 0), embedder);
     CallDoneAndDelete(call);
   }
   PostFirst(for_embedder, embedder);
@@ -59,14 +66,18 @@ void AppendCalls::Report(EmbedderCalls& embedder) {
 void AppendCalls::PostFirst(size_t count, EmbedderCalls& embedder) {
   if (count == 0) return;
   const auto posted = std::make_shared<AppendCalls>();
-  for (size_t i = 0; i < count; ++i) posted->Take(front());
+  size_t callbacks = 0;
+  for (size_t i = 0; i < count; ++i) {
+    callbacks += front().callers();
+    posted->Take(front());
+  }
 
   try {
     embedder.PostResults(
         [posted] {
           while (!posted->empty()) CallDoneAndDelete(posted->front());
         },
-        count);
+        callbacks);
   } catch (...) {
     calls_.splice(begin(), posted->calls_);
     throw;

@@ -1,5 +1,5 @@
-// One call of Replicas::Append, from the caller's thread to a shard, and on to the thread of `done`. Calls travel in
-// lists, so that many of them cost one hand-over.
+// One call of Replicas::Append, or the calls of AppendRecord that share a batch, from the caller's thread to a shard,
+// and on to the thread of `done`. Calls travel in lists, so that many of them cost one hand-over.
 #pragma once
 
 #include <boost/intrusive/list.hpp>
@@ -11,6 +11,7 @@
 #include "broker/partition/batch_append.h"
 #include "broker/partition/timing_wheel.h"
 #include "embed/replicas/embedder_calls.h"
+#include "embed/replicas/record_pack.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {
@@ -23,12 +24,17 @@ class AppendCall final : public BatchAppend, public TimingWheel::Timer {
 
   AppendCall(Replicas::AppendRequest&& asked, Done&& on_done);
 
+  void FinishPack();  // makes its records the batch
+  size_t callers() const { return pack == nullptr ? 1 : pack->size(); }
+
   Replicas::AppendRequest request;
   PartitionProduceResponse response;
   Replicas::Status status;
-  Done done;  // may be empty
-  // Set for a `done` of the library, which neither waits nor throws. Any thread calls that at once, with this filled.
-  Replicas::AppendResult* result = nullptr;
+  Done done;                         // may be empty
+  std::unique_ptr<RecordPack> pack;  // in place of `done`; nullptr: a call of Append
+  // True for a `done` of the library, which neither waits nor throws. Any thread calls that at once.
+  bool reports_at_once = false;
+  Replicas::AppendResult* result = nullptr;  // if set, it is filled before `done`
   LedAppends* shard = nullptr;
   boost::intrusive::list_member_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> in_calls;
 
@@ -52,6 +58,10 @@ class AppendCalls {
   void Take(AppendCall& call) {
     call.in_calls.unlink();
     calls_.push_back(call);
+  }
+  void TakeFirst(AppendCall& call) {
+    call.in_calls.unlink();
+    calls_.push_front(call);
   }
   void TakeAll(AppendCalls& other) { calls_.splice(calls_.end(), other.calls_); }
   // Has the `done` of each call called with its status, in their order. After an exception the others stay in the list.

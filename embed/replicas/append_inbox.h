@@ -22,11 +22,17 @@ class AppendInbox {
       : thread_(thread), start_(std::move(start)), refuse_(std::move(refuse)) {}
 
   void Add(AppendCalls& calls);  // takes all; never throws
+  // Adds a record to the partition's last call in the hand-over, if that is a pack with the same terms. Takes `done`,
+  // unless it throws. `reports_at_once`: see AppendCall.
+  void AddRecord(const Replicas::RecordRequest& request, RecordPack::Done& done, bool reports_at_once);
   // Call it after posting other work, so that later appends do not overtake that work.
   void EndHandOver();
 
  private:
   struct HandOver;
+
+  // Sets open_. REQUIRES: the mutex is held, and is released before `made`.
+  void OpenHandOver(std::shared_ptr<HandOver>& made);
 
   ControlThread& thread_;
   const Receive start_, refuse_;

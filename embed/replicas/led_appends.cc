@@ -4,6 +4,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 
+#include <algorithm>
 #include <exception>
 #include <vector>
 
@@ -58,6 +59,7 @@ LedAppends::Producer LedAppends::ProducerOf(const AppendCall& call) {
 
 void LedAppends::Start(AppendCalls& calls) {
   for (AppendCall& call : calls) {
+    if (call.pack != nullptr) call.FinishPack();
     call.shard = this;
     ++counters_.waiting_appends;
   }
@@ -71,7 +73,7 @@ void LedAppends::Queue(AppendCalls& calls, const Producer* until_held) {
     while (!calls.empty() && (until_held == nullptr || !held_.contains(*until_held))) {
       call = &calls.front();
       running_.Take(*call);
-      QueueOne(*call, target);
+      QueueOne(*call, target, calls);
     }
   } catch (...) {
     if (call != nullptr) FailUnlessQueued(*call);
@@ -82,7 +84,7 @@ void LedAppends::Queue(AppendCalls& calls, const Producer* until_held) {
   handler_.WriteQueued(executor_);
 }
 
-void LedAppends::QueueOne(AppendCall& call, Target& target) {
+void LedAppends::QueueOne(AppendCall& call, Target& target, AppendCalls& later) {
   if (Status wrong = CheckArguments(call.request); !wrong.ok()) return RefuseWith(call, std::move(wrong));
   if (!FindTarget(call, target)) return;
   if (!held_.empty()) {
@@ -97,12 +99,41 @@ void LedAppends::QueueOne(AppendCall& call, Target& target) {
   if (call.terms.has_transactional_id && ProduceHandler::BeginsTransaction(*target.partition, call.batch())) {
     call.beginning = handler_.EnterTransaction(*target.partition, call.batch(), call.terms.version);
   } else {
-    unfinished = handler_.CheckAndQueue(call, *target.topic, *target.partition, executor_);
+    std::optional<ProduceVerdict> of_pack;
+    if (call.callers() > 1) of_pack = CheckForAnyTopic(call.batch(), call.terms.version);
+    if (of_pack && !Accepts(target, *of_pack, call.batch())) return Halve(call, later);
+    unfinished =
+        handler_.CheckAndQueue(call, *target.topic, *target.partition, executor_, of_pack ? &*of_pack : nullptr);
     if (!unfinished) return;
   }
 
   // On its own thread a task begins at once.
   asio::co_spawn(executor_, QueueAfterWaiting(call, ProducerOf(call), std::move(unfinished)), RethrowException{});
+}
+
+bool LedAppends::Accepts(const Target& target, const ProduceVerdict& for_any_topic, ByteSpan batch) const {
+  const TopicConfig& topic = target.topic->config;
+  const PartitionLog& log = target.partition->log;
+  return HoldsForTopic(for_any_topic, batch, std::min(topic.message_bytes_max, log.config().segment_bytes),
+                       log.compacted(), RecordLimitsOf(topic.log, broker_.catalog().clock()));
+}
+
+// Records are packed before the topic's settings are known. Halving ends with packs that fit, and with each record that
+// the topic refuses in a batch of its own.
+void LedAppends::Halve(AppendCall& call, AppendCalls& later) {
+  AppendCalls made;
+  AppendCall& second = made.Add(Replicas::AppendRequest(call.request), nullptr);
+  RecordPack::Halves halves = call.pack->Halve(call.batch());
+
+  second.reports_at_once = call.reports_at_once;
+  second.shard = this;
+  ++counters_.waiting_appends;
+  call.pack = std::move(halves[0]);
+  second.pack = std::move(halves[1]);
+  for (AppendCall* half : {&second, &call}) {
+    half->FinishPack();
+    later.TakeFirst(*half);
+  }
 }
 
 Replicas::Status LedAppends::CheckArguments(const Replicas::AppendRequest& request) const {
@@ -195,11 +226,11 @@ void LedAppends::Report() {
   for (AppendCall& call : ended_) {
     const PartitionProduceResponse& response = call.response;
     if (response.error_code == KafkaError::kNone) {
-      ++counters_.appends;
+      counters_.appends += call.callers();
       counters_.appended_bytes += call.request.batch.size();
       continue;
     }
-    ++counters_.failed_appends;
+    counters_.failed_appends += call.callers();
     if (call.status.ok())
       call.status =
           OfHandler(response.error_code, ToTopicPartition(call.request.partition), response.error_message.value_or(""));

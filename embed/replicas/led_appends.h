@@ -46,7 +46,9 @@ class LedAppends {
 
   // Stops early once `until_held` has batches to hold back.
   void Queue(AppendCalls& calls, const Producer* until_held = nullptr);
-  void QueueOne(AppendCall& call, Target& target);
+  void QueueOne(AppendCall& call, Target& target, AppendCalls& later);
+  bool Accepts(const Target& target, const ProduceVerdict& for_any_topic, ByteSpan batch) const;
+  void Halve(AppendCall& call, AppendCalls& later);
   Status CheckArguments(const Replicas::AppendRequest& request) const;
   bool FindTarget(AppendCall& call, Target& target);  // false: the call is refused
   asio::awaitable<void> QueueAfterWaiting(AppendCall& call, Producer producer, std::optional<ProduceVerdict> verdict);

@@ -2,19 +2,17 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <chrono>
 #include <exception>
 #include <span>
 #include <utility>
 
 #include "embed/replicas/conversions.h"
+#include "embed/replicas/record_pack.h"
 #include "log/record/record_batch_writer.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {
 namespace {
-
-constexpr size_t kOwnBatchBytesMax = size_t{1} << 30;  // lengths in a batch have 31 bits
 
 std::optional<ByteSpan> BytesOrNull(const std::optional<std::string>& text) {
   if (!text) return std::nullopt;
@@ -33,7 +31,7 @@ size_t EstimateBatchBytes(const std::vector<Replicas::Record>& records) {
 absl::StatusOr<std::vector<std::byte>> WriteOwnBatch(const BatchOptions& options,
                                                      const std::vector<Replicas::Record>& records) {
   if (records.empty()) return absl::InvalidArgumentError("a batch needs at least one record");
-  const auto now = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+  const Timestamp now = TimestampOrNow(-1);
   std::vector<std::byte> memory;
   memory.reserve(std::min(EstimateBatchBytes(records), kOwnBatchBytesMax));
   RecordBatchWriter writer(options, std::move(memory));
@@ -47,7 +45,7 @@ absl::StatusOr<std::vector<std::byte>> WriteOwnBatch(const BatchOptions& options
       bytes += key.size() + (value ? value->size() : 0);
     }
     if (bytes > kOwnBatchBytesMax) return absl::InvalidArgumentError("the records of the batch are larger than 1 GiB");
-    writer.Append({.timestamp = Timestamp{record.timestamp < 0 ? now.count() : record.timestamp},
+    writer.Append({.timestamp = record.timestamp < 0 ? now : Timestamp{record.timestamp},
                    .key = BytesOrNull(record.key),
                    .value = BytesOrNull(record.value),
                    .headers = headers});

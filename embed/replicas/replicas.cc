@@ -27,6 +27,18 @@ Status CallOn(ReplicaShard& shard, const auto& work) {
   return WithoutExceptions([&] { return shard.Call(work); });
 }
 
+// Takes `done` unless it returns an error.
+Status AddRecord(ReplicaShard& shard, const Replicas::RecordRequest& request, RecordPack::Done& done,
+                 bool reports_at_once) {
+  return WithoutExceptions([&] {
+    if (PayloadBytes(request) > kOwnBatchBytesMax)
+      return WrongRequest(ToTopicPartition(request.partition), "the record is larger than 1 GiB",
+                          KafkaError::kMessageTooLarge);
+    shard.AppendRecord(request, done, reports_at_once);
+    return Status();
+  });
+}
+
 // Returns a report for ReplicaShard::Start that lets the embedder's thread call `done(status, result)`.
 auto ReportTo(EmbedderCalls& calls, auto done) {
   return [&calls, done = std::move(done)](Status status, auto& result) mutable {
@@ -110,6 +122,27 @@ Status Replicas::Remove(const State& state) {
   });
 }
 
+void Replicas::AppendRecord(const RecordRequest& request,
+                            std::function<void(const Status& status, int64_t offset)> done) {
+  Status refused = AddRecord(engine_->ShardOf(request.partition), request, done, /*reports_at_once=*/false);
+  if (refused.ok() || !done) return;
+  engine_->calls().PostResult([done = std::move(done), refused = std::move(refused)] { done(refused, -1); });
+}
+
+Status Replicas::AppendRecord(const RecordRequest& request, int64_t& offset) {
+  offset = -1;
+  return WithoutExceptions([&] {
+    const auto promise = std::make_shared<std::promise<Status>>();
+    std::future<Status> ended = promise->get_future();
+    RecordPack::Done done = [promise, &offset](const Status& status, int64_t appended_at) {
+      offset = appended_at;
+      promise->set_value(WithoutExceptions([&] { return status; }));
+    };
+    Status refused = AddRecord(engine_->ShardOf(request.partition), request, done, /*reports_at_once=*/true);
+    return refused.ok() ? ended.get() : refused;
+  });
+}
+
 void Replicas::Append(AppendRequest request, std::function<void(const Status& status, const Appended& appended)> done) {
   ReplicaShard& shard = engine_->ShardOf(request.partition);
   AppendCalls calls;
@@ -126,7 +159,9 @@ Status Replicas::Append(const Partition& partition, std::span<const std::byte> b
     const auto done = [promise](const Status&, const Appended&) { promise->set_value(); };
     AppendResult result;
     AppendCalls calls;
-    calls.Add({partition, batch, acks, timeout}, done).result = &result;
+    AppendCall& call = calls.Add({partition, batch, acks, timeout}, done);
+    call.reports_at_once = true;
+    call.result = &result;
     engine_->ShardOf(partition).Append(calls);
 
     ended.wait();

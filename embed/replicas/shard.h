@@ -72,7 +72,10 @@ class ReplicaShard final : private ClusterMembership {
   template <class Work, class Report>
   void StartEach(size_t count, const Work& work, const Report& report);
   void Append(AppendCalls& calls) { inbox_.Add(calls); }  // takes them, and has each `done` called
-  void Post(std::function<void()> work);                  // has no effect after Close
+  void AppendRecord(const Replicas::RecordRequest& request, RecordPack::Done& done, bool reports_at_once) {
+    inbox_.AddRecord(request, done, reports_at_once);
+  }
+  void Post(std::function<void()> work);  // has no effect after Close
   void AnswerCheck(uint64_t id, KafkaError error);
   void Fail(const absl::Status& why);  // ends the shard, as an exception on its thread does
   absl::Status Close();                // one thread at a time
@@ -163,7 +166,8 @@ class ReplicaShard final : private ClusterMembership {
   std::map<BrokerId, int64_t> broker_epochs_;  // of the others
   size_t running_saves_ = 0;                   // of SaveConfiguredTopics
   bool is_open_ = false, closing_ = false;
-  absl::Status closed_;  // the result of Close; for others once the thread has ended
+  bool has_ended_wait_ = false;  // see ConfiguredTopics::TopicsThatHaveWaited
+  absl::Status closed_;          // the result of Close; for others once the thread has ended
 
   bool has_thread_ = false;  // of the thread that calls Open and Close
 };

@@ -34,6 +34,14 @@ void ReplicaShard::OnMaintained() {
     Start(
         std::monostate(), [this](std::monostate) { return SaveConfiguredTopics(); },
         [](const Status&, std::monostate) {});
+  if (!has_ended_wait_) {
+    for (const std::string& topic : group_.topics->TopicsThatHaveWaited()) {
+      has_ended_wait_ = true;
+      Start(
+          std::monostate(), [this, topic](std::monostate) { return Configure(topic); },
+          [](const Status&, std::monostate) {});
+    }
+  }
   ReportLeadersWithoutAddress();
 }
 

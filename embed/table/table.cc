@@ -29,7 +29,7 @@ absl::Status CheckOutsideOfLogs(const std::filesystem::path& directory,
     const std::filesystem::path inside = resolve(directory).lexically_relative(resolve(log_dir));
     if (inside.empty() || *inside.begin() == "..") continue;
     const absl::StatusOr<LogSubdirectory> folder = ParseLogSubdirectory({}, inside.begin()->native());
-    if (folder.ok() && folder->kind == LogSubdirectory::Kind::kIgnored) continue;
+    if (folder.ok() && folder->kind == LogSubdirectory::Kind::kIgnored && *inside.begin() != kJournalFolder) continue;
     return absl::FailedPreconditionError(absl::StrCat(directory.native(), " is in the log dir ", log_dir.native(),
                                                       ", which may hold only logs; choose a directory outside it"));
   }

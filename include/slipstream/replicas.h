@@ -2,8 +2,8 @@
 // this does the rest: appends, replicates, keeps the high watermark, and proposes changes of the in-sync replicas
 // (ISR). Most programs get it from a Member (member.h):
 //
-//   replicas.Append({.partition = {"orders", 0}, .batch = batch}, [](const auto& status, const auto& appended) {});
-//   replicas.Read({.partition = {"orders", 0}, .offset = 7}, [](const auto& status, auto& fetched) {});
+//   replicas.AppendRecord({.partition = {"orders", 0}, .value = "12 apples"}, [](const auto& status, int64_t offset)
+//   {}); replicas.Read({.partition = {"orders", 0}, .offset = 7}, [](const auto& status, auto& fetched) {});
 //
 // The types are in slipstream/replicas/. All need the standard library only. Errors are returned, nothing is thrown.
 // docs/develop/embedding.md has more.
@@ -31,6 +31,12 @@ class Replicas final : public ReplicasOptions {
   // Returns where followers fetch: "HOST:PORT" with the real port; one for each of the leader_threads, with commas.
   // HOST is the property advertised.host.name, or else the host of Options::listen.
   std::string address() const;
+
+  // Appends one record. Records that wait for a partition together share a batch, which makes this the fastest way to
+  // write small records; none waits for others to come. Each gets its own result, and one that is refused fails alone.
+  // `offset` -1: it was not appended. Records keep the order of the calls, also with those of Append and WriteMarker.
+  void AppendRecord(const RecordRequest& request, std::function<void(const Status& status, int64_t offset)> done);
+  Status AppendRecord(const RecordRequest& request, int64_t& offset);  // waits for the result
 
   // Appends a record batch, as a producer sends it. It only reads the batch, so several calls may share one. A batch
   // that an idempotent producer sends again is not appended again, also while the first call is under way. A producer's

@@ -47,11 +47,6 @@ absl::Status WriteTombstoneLine(FileIo& io, const std::filesystem::path& partiti
 
 }  // namespace
 
-absl::StatusOr<TombstoneState> ReadTombstoneState(FileIo& io, const std::filesystem::path& partition_directory) {
-  SLIP_ASSIGN_OR_RETURN(const TombstoneLine line, ReadTombstoneLine(io, partition_directory));
-  return line.state;
-}
-
 absl::StatusOr<TombstoneState> TombstoneFile::Read(FileIo& io, const std::filesystem::path& partition_directory,
                                                    Offset compacted) {
   const absl::StatusOr<TombstoneLine> read = ReadTombstoneLine(io, partition_directory);

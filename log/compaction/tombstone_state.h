@@ -32,14 +32,11 @@ struct TombstoneState {
   bool operator==(const TombstoneState&) const = default;
 };
 
-// Returns the default if there is no file. kDataLoss: it is damaged.
-absl::StatusOr<TombstoneState> ReadTombstoneState(FileIo& io, const std::filesystem::path& partition_directory);
-
 // The same file with the offset below which tombstones and markers were really removed. Any thread may call its
 // functions: a flush saves the state while compaction saves a removal.
 class TombstoneFile {
  public:
-  // Fails as ReadTombstoneState does. `compacted` is the bound of a log without a state.
+  // kDataLoss: the file is damaged. `compacted` is the bound of a log without a state.
   absl::StatusOr<TombstoneState> Read(FileIo& io, const std::filesystem::path& partition_directory, Offset compacted);
   // Writes removed_below() and `state`; nullopt: the state that the file has. Durable on return.
   absl::Status Write(FileIo& io, const std::filesystem::path& partition_directory,

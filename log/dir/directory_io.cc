@@ -85,6 +85,10 @@ class DirectoryFile final : public File {
     const auto write = [&] { return file_->WriteDirectAt(parts, at); };
     return AfterChange(*health_, CallMarked(*health_, write, FileCall::kWrite));
   }
+  absl::Status WriteDurablyAt(ByteSpan bytes, FilePosition at) override {
+    SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
+    return CallMarked(*health_, [&] { return AfterSync(*health_, file_->WriteDurablyAt(bytes, at)); });
+  }
   absl::Status Sync() override {
     SLIP_RETURN_IF_ERROR(RefuseWhenOffline(*health_));
     return CallMarked(*health_, [&] { return AfterSync(*health_, file_->Sync()); });

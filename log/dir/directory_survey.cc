@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "log/base/status.h"
+#include "log/journal/journal_format.h"
 
 namespace slipstream {
 namespace {
@@ -24,7 +25,8 @@ absl::string_view Unmarked(absl::string_view name) { return name.substr(0, name.
 
 absl::StatusOr<LogSubdirectory> ParseLogSubdirectory(const LogDirectoryConfig& config, absl::string_view name) {
   using Kind = LogSubdirectory::Kind;
-  if (IsForeign(config, name) || absl::EndsWith(name, kStraySuffix)) return LogSubdirectory{Kind::kIgnored};
+  if (IsForeign(config, name) || name == kJournalFolder || absl::EndsWith(name, kStraySuffix))
+    return LogSubdirectory{Kind::kIgnored};
   if (absl::EndsWith(name, kDeleteSuffix)) return LogSubdirectory{Kind::kDeleted};  // an interrupted removal (LOG-59)
 
   const bool future = absl::EndsWith(name, kFutureSuffix);

@@ -51,6 +51,7 @@ absl::Status CheckName(const TopicPartition& partition, absl::string_view direct
 LogDirectory::LogDirectory(FileIo& io, const LogDirectoryConfig& config)
     : disk_(io), io_(io, health_), config_(config) {}
 LogDirectory::~LogDirectory() {
+  if (journal_ != nullptr) journal_->Stop();
   if (pacer_ != nullptr) pacer_->Stop();
 }
 
@@ -64,8 +65,7 @@ absl::StatusOr<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileIo& io, con
         absl::StrCat("num_sync_threads is ", config.num_sync_threads, ", must be at least 1"));
   std::unique_ptr<LogDirectory> directory(new LogDirectory(io, config));
   SLIP_RETURN_IF_ERROR(directory->TakeOverDirectory());
-  SLIP_ASSIGN_OR_RETURN(const std::vector<Found> partitions, directory->FindPartitions());
-  SLIP_RETURN_IF_ERROR(directory->LoadAll(partitions));
+  SLIP_RETURN_IF_ERROR(directory->ReplayAndLoad());
   SLIP_RETURN_IF_ERROR(directory->SaveTrimmedEpochs());
   directory->config_.on_loaded = nullptr;  // what it refers to may be destroyed before the LogDirectory
   // The marker does not vouch for a log that was removed or shortened after the stop. A missing one counts only once.
@@ -140,6 +140,7 @@ absl::Status LogDirectory::TakeOverDirectory() {
     if (const std::shared_ptr<ReservedRoom> room = weak_room.lock()) room->OnDiskFull();
   });
   spacing_ = std::make_shared<BackgroundSpacing>();
+  PrepareJournal();
 
   SLIP_ASSIGN_OR_RETURN(std::optional<MetaProperties> found, ReadMetaProperties(io_, config_.log_dir));
   if (found) SLIP_RETURN_IF_ERROR(CheckIdentityOfLogDir(config_, *found, empty_));
@@ -289,6 +290,7 @@ LogOpenOptions LogDirectory::WithSharedParts(LogOpenOptions options) const {
   options.pacer = pacer_;
   options.room = room_;
   options.spacing = spacing_;
+  options.journal = journal_;
   return options;
 }
 
@@ -311,18 +313,26 @@ absl::StatusOr<std::filesystem::path> LogDirectory::SetFutureAside(const TopicPa
   return SetAside(partition, futures_);
 }
 
-// Moves the log one level down, into a log dir of its own. A broker also opens -stray directories, with the checkpoints
+// The log goes one level down, into a log dir of its own. A broker also opens -stray directories, with the checkpoints
 // of the partition's present log, and would delete all segments below that log's start. Here it finds no segments.
+absl::StatusOr<std::filesystem::path> LogDirectory::MakeStrayLogDir(const TopicPartition& partition) {
+  std::filesystem::path stray = config_.log_dir / MarkedName(partition, kStraySuffix, /*shortened=*/true);
+  SLIP_RETURN_IF_ERROR(MakeDirectory(io_, stray));
+  const absl::Status written = WriteMetaProperties(io_, stray, {cluster_id_, node_id_, Uuid::Random()});
+  if (written.ok()) return stray;
+  io_.RemoveTree(stray).IgnoreError();
+  return written;
+}
+
 absl::StatusOr<std::filesystem::path> LogDirectory::SetAside(const TopicPartition& partition, Logs& logs) {
   SLIP_CHECK(lock_ != nullptr);
   const auto found = logs.find(partition);
   if (found == logs.end())
     return absl::NotFoundError(absl::StrCat(partition.ToString(), " is not in ", config_.log_dir.string()));
   PartitionLog& log = *found->second;
-  std::filesystem::path kept = config_.log_dir / MarkedName(partition, kStraySuffix, /*shortened=*/true);
-  SLIP_RETURN_IF_ERROR(MakeDirectory(io_, kept));
+  SLIP_RETURN_IF_ERROR(ForgetEntries({&log}));
+  SLIP_ASSIGN_OR_RETURN(std::filesystem::path kept, MakeStrayLogDir(partition));
   absl::Cleanup remove_it = [&] { io_.RemoveTree(kept).IgnoreError(); };  // each further try makes another one
-  SLIP_RETURN_IF_ERROR(WriteMetaProperties(io_, kept, {cluster_id_, node_id_, Uuid::Random()}));
   // Opened first, as in MarkDeleted.
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> from, io_.Open(config_.log_dir, OpenMode::kDirectory));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> to, io_.Open(kept, OpenMode::kDirectory));
@@ -347,6 +357,7 @@ absl::Status LogDirectory::MarkDeleted(const PartitionLog& log) {
 
 absl::Status LogDirectory::RenameToDelete(const std::vector<const PartitionLog*>& logs,
                                           std::vector<std::filesystem::path>& doomed) {
+  SLIP_RETURN_IF_ERROR(ForgetEntries(logs));
   // Opened first, so that a lack of descriptors shows before a log has lost its name.
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> directory, io_.Open(config_.log_dir, OpenMode::kDirectory));
   for (const PartitionLog* log : logs) {
@@ -467,6 +478,7 @@ absl::StatusOr<PartitionLog*> LogDirectory::PromoteFuture(const TopicPartition& 
                        .first_dirty_offset = future->first_dirty_offset().value_or(Offset{}),
                        .now = config_.clock->WallTime()});
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> directory, io_.Open(config_.log_dir, OpenMode::kDirectory));
+  SLIP_RETURN_IF_ERROR(ForgetEntries({future}));
   SLIP_RETURN_IF_ERROR(future->Close());
   const std::filesystem::path path = config_.log_dir / partition.ToString();
   SLIP_RETURN_IF_ERROR(io_.Rename(future->directory(), path));
@@ -506,6 +518,7 @@ std::vector<absl::Status> LogDirectory::CloseLogs(const std::vector<PartitionLog
 }
 
 absl::Status LogDirectory::CloseAll() {
+  if (journal_ != nullptr) journal_->Stop();
   if (pacer_ != nullptr) pacer_->Stop();  // a running piece may still take the log dir offline
 
   std::vector<PartitionLog*> to_close;
@@ -526,6 +539,7 @@ absl::Status LogDirectory::CloseAll() {
   }
   // Closed one after the other, these may have enough descriptors.
   for (const absl::Status& result : CloseLogs(again, /*threads=*/1)) closed.Update(result);
+  if (journal_ != nullptr) closed.Update(journal_->Close());
   const std::vector<LogOffsets> offsets = OffsetsOfAll();
   logs_.clear();
   futures_.clear();

@@ -22,10 +22,13 @@
 #include "log/dir/directory_io.h"
 #include "log/dir/directory_lock.h"
 #include "log/dir/new_logs.h"
+#include "log/journal/journal.h"
 #include "log/log_offsets.h"
 #include "log/partition_log.h"
 
 namespace slipstream {
+
+struct JournaledRun;
 
 struct LoadProgress {
   const std::filesystem::path& log_dir;
@@ -51,13 +54,14 @@ struct LogDirectoryConfig {
   // A subdirectory that is no partition, and that the caller expects. Everybody else refuses a log dir that has it.
   std::string own_directory = {};
   bool holds_replicas = false;  // see LogOpenOptions::is_replica
+  JournalOptions journal = {};
 };
 
 class LogDirectory {
  public:
-  // Locks the directory, reads the checkpoints, removes the clean-shutdown marker, and opens every partition on
-  // num_recovery_threads threads, with recovery where it is needed. Blocking. kFailedPrecondition: another process uses
-  // the directory, it belongs to another cluster or node, or something other than partitions lies in it.
+  // Locks the directory, reads the checkpoints, removes the clean-shutdown marker, replays the journal, and opens every
+  // partition on num_recovery_threads threads, with recovery where it is needed. Blocking. kFailedPrecondition: another
+  // process uses the directory, it belongs to another cluster or node, or something other than partitions lies in it.
   static absl::StatusOr<std::unique_ptr<LogDirectory>> Open(FileIo& io, const LogDirectoryConfig& config);
   ~LogDirectory();
 
@@ -102,9 +106,9 @@ class LogDirectory {
   absl::Status WriteCheckpoints(const std::function<std::vector<LogOffsets>()>& published);
   absl::Status WriteCheckpoints(const std::vector<LogOffsets>& offsets);
 
-  // Closes every log and writes the checkpoints; then, if all of that worked, the clean-shutdown marker; then removes
-  // directories that earlier runs have deleted, and releases the lock. Returns the first error. If the log dir is
-  // offline, writes nothing more and returns why it is. REQUIRES: no other thread uses a log.
+  // Closes every log, removes the journal and writes the checkpoints; then, if all of that worked, the clean-shutdown
+  // marker; then removes directories that earlier runs have deleted, and releases the lock. Returns the first error. If
+  // the log dir is offline, writes nothing more and returns why it is. REQUIRES: no other thread uses a log.
   absl::Status Close();
 
   // Removes the directories that Delete renamed at least file.delete.delay.ms ago. Blocking, for up to a second per GB.
@@ -166,6 +170,10 @@ class LogDirectory {
   absl::StatusOr<std::unique_ptr<PartitionLog>> Load(const Found& found, std::function<absl::Status()> may_go_on);
   LogOpenOptions OptionsFor(const Found& found);
   absl::Status SaveTrimmedEpochs();
+  void PrepareJournal();
+  absl::Status ReplayAndLoad();
+  absl::Status SetMisfitsAside(const std::string& directory, std::vector<JournaledRun> runs);
+  static absl::Status ForgetEntries(const std::vector<const PartitionLog*>& logs);  // see JournaledLog::Forget
   absl::Status TakeFuture(std::unique_ptr<PartitionLog> future);
   absl::Status RaiseRecoveryPoint(const TopicPartition& partition, Offset offset);
   std::vector<NewLog> MissingOf(std::vector<NewLog> wanted);
@@ -175,6 +183,7 @@ class LogDirectory {
   std::unique_ptr<PartitionLog> TryOpenNew(const NewLog& wanted);
   absl::StatusOr<std::unique_ptr<PartitionLog>> OpenNew(const TopicPartition& partition, const std::string& name);
   absl::StatusOr<std::filesystem::path> SetAside(const TopicPartition& partition, Logs& logs);
+  absl::StatusOr<std::filesystem::path> MakeStrayLogDir(const TopicPartition& partition);
   absl::Status MarkDeleted(const PartitionLog& log);
   // Renames directories to -delete. Adds to `doomed` the new name of each that has been renamed.
   absl::Status RenameToDelete(const std::vector<const PartitionLog*>& logs, std::vector<std::filesystem::path>& doomed);
@@ -195,6 +204,8 @@ class LogDirectory {
   std::shared_ptr<WriteBackPacer> pacer_;  // nullptr: the system refuses sync_file_range
   std::shared_ptr<ReservedRoom> room_;     // nullptr without a pacer
   std::shared_ptr<BackgroundSpacing> spacing_;
+  std::shared_ptr<Journal> journal_;  // nullptr: it would not help on this file system
+  std::vector<std::string> journal_notices_;
   bool empty_ = true;  // it had no subdirectory when it was opened
   bool clean_start_ = false;
   std::atomic<bool> has_identity_ = true;  // meta.properties says what the members below say

@@ -55,6 +55,7 @@ asio::awaitable<absl::StatusOr<PartitionLog*>> LogDirectory::Reopen(IoQueue& que
   const PartitionLog& failed = *logs_.at(partition);
   std::unique_ptr<PartitionLog> recovered;
   const std::function<absl::Status()> recover = [&]() -> absl::Status {
+    SLIP_RETURN_IF_ERROR(ForgetEntries({&failed}));  // recovery may truncate
     const Found found{partition, partition.ToString()};
     LogOpenOptions options = OptionsFor(found);
     options.clean = false;
@@ -134,7 +135,7 @@ absl::Status LogDirectory::TakeFuture(std::unique_ptr<PartitionLog> future) {
 }
 
 std::vector<std::string> LogDirectory::LoadNotices() const {
-  std::vector<std::string> notices;
+  std::vector<std::string> notices = journal_notices_;
   for (const auto* logs : {&logs_, &futures_})
     for (const auto& [partition, log] : *logs)
       notices.insert(notices.end(), log->load_notices().begin(), log->load_notices().end());

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "log/base/block_signals.h"
+#include "log/base/process_id.h"
 
 namespace slipstream {
 namespace {
@@ -25,8 +26,8 @@ DiskThreads& DiskThreads::OfProcess() {
   };
   static std::atomic<OfOneProcess*> current = nullptr;
   OfOneProcess* known = current;
-  if (known != nullptr && known->process == ::getpid()) return known->threads;
-  auto* const made = new OfOneProcess{::getpid(), known};
+  if (known != nullptr && known->process == ProcessId()) return known->threads;
+  auto* const made = new OfOneProcess{ProcessId(), known};
   if (current.compare_exchange_strong(known, made)) return made->threads;
   delete made;
   return known->threads;

@@ -69,6 +69,8 @@ class File {
   // Writes `parts` one after the other, past the page cache. REQUIRES: `at`, and the address and size of every part,
   // keep the alignment that PrepareDirect() has returned.
   virtual absl::Status WriteDirectAt(DirectParts parts, FilePosition at) = 0;
+  // Does the same, and returns once these bytes are durable. After an error, do as after a failed Sync.
+  virtual absl::Status WriteDurablyAt(ByteSpan bytes, FilePosition at);
   // fsync. An error, always kUnavailable, means the data may be gone for good: never retry it (INV-20).
   virtual absl::Status Sync() = 0;
   // syncfs: makes everything durable that any process has written or renamed on this file's file system. For many small

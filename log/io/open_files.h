@@ -7,7 +7,8 @@
 namespace slipstream {
 
 // How much of the limit each log needs to keep its files open. A log that gets records has up to four: the .log, a
-// second time for direct writes, and two indexes. They may be half of the limit, see NearsOpenFilesLimit.
+// second time for direct writes or the journal, and two indexes. They may be half of the limit, see
+// NearsOpenFilesLimit.
 constexpr uint64_t kOpenFilesLimitPerLog = 2 * 4;
 
 // Returns true if at least half of the files that the process may open are open. `descriptor` is the one opened last:

@@ -93,29 +93,8 @@ class SystemFile final : public File {
     return ReadFrom(direct_, into, at, alignment_->file);
   }
 
-  absl::Status WriteDirectAt(DirectParts parts, FilePosition at) override {
-    for (;;) {
-      // All parts with one call: the disk takes a third less time than for one after the other.
-      std::array<iovec, std::tuple_size_v<DirectParts>> pieces{};
-      int count = 0;
-      for (const ByteSpan part : parts)
-        if (!part.empty()) pieces[count++] = {const_cast<std::byte*>(part.data()), part.size()};
-      if (count == 0) return absl::OkStatus();
-      ssize_t put = ::pwritev(direct_, pieces.data(), count, static_cast<off_t>(at.value));
-      // Some file systems allow opening a file with O_DIRECT, but refuse the write.
-      if (put < 0 && (errno == EINVAL || errno == EOPNOTSUPP))
-        put = ::pwritev(descriptor_, pieces.data(), count, static_cast<off_t>(at.value));
-      if (put < 0 && errno == EINTR) continue;
-      if (put <= 0) return ErrnoToStatus(put < 0 ? errno : EIO, "write", path_);
-      at = at + static_cast<uint64_t>(put);
-      size_t done = static_cast<size_t>(put);
-      for (ByteSpan& part : parts) {
-        const size_t of_part = std::min(done, part.size());
-        part = part.subspan(of_part);
-        done -= of_part;
-      }
-    }
-  }
+  absl::Status WriteDirectAt(DirectParts parts, FilePosition at) override { return WriteDirect(parts, at, 0); }
+  absl::Status WriteDurablyAt(ByteSpan bytes, FilePosition at) override { return WriteDirect({bytes}, at, RWF_DSYNC); }
 
   absl::Status Sync() override {
     while (::fsync(descriptor_) != 0)
@@ -168,6 +147,36 @@ class SystemFile final : public File {
   const std::filesystem::path& path() const override { return path_; }
 
  private:
+  absl::Status WriteDirect(DirectParts parts, FilePosition at, int flags) {
+    for (;;) {
+      // All parts with one call: the disk takes a third less time than for one after the other.
+      std::array<iovec, std::tuple_size_v<DirectParts>> pieces{};
+      int count = 0;
+      for (const ByteSpan part : parts)
+        if (!part.empty()) pieces[count++] = {const_cast<std::byte*>(part.data()), part.size()};
+      if (count == 0) return absl::OkStatus();
+
+      const auto write = [&](int descriptor) {
+        const auto position = static_cast<off_t>(at.value);
+        return flags == 0 ? ::pwritev(descriptor, pieces.data(), count, position)
+                          : ::pwritev2(descriptor, pieces.data(), count, position, flags);
+      };
+      ssize_t put = write(direct_);
+      // Some file systems allow opening a file with O_DIRECT, but refuse the write.
+      if (put < 0 && (errno == EINVAL || errno == EOPNOTSUPP)) put = write(descriptor_);
+      if (put < 0 && errno == EINTR) continue;
+      if (put <= 0) return ErrnoToStatus(put < 0 ? errno : EIO, "write", path_);
+
+      at = at + static_cast<uint64_t>(put);
+      size_t done = static_cast<size_t>(put);
+      for (ByteSpan& part : parts) {
+        const size_t of_part = std::min(done, part.size());
+        part = part.subspan(of_part);
+        done -= of_part;
+      }
+    }
+  }
+
   // A read that does not end at a multiple of `unit` has reached the end of the file.
   absl::StatusOr<size_t> ReadFrom(int descriptor, std::span<std::byte> into, FilePosition at, uint32_t unit) {
     size_t done = 0;
@@ -298,6 +307,11 @@ class SystemIo final : public FileIo {
 };
 
 }  // namespace
+
+absl::Status File::WriteDurablyAt(ByteSpan bytes, FilePosition at) {
+  SLIP_RETURN_IF_ERROR(WriteDirectAt({bytes}, at));
+  return Sync();
+}
 
 absl::StatusOr<uint64_t> FileIo::FreeBytes(const std::filesystem::path&) { return absl::UnimplementedError("statvfs"); }
 

@@ -122,6 +122,12 @@ absl::Status Producer::Engine::CheckSize(size_t bytes) const {
   return absl::OkStatus();
 }
 
+static size_t GrownBatchBytes(const ProducerConfig& config) {
+  if (!config.idempotent() || config.grown_batch_size <= 0) return 0;
+  return static_cast<size_t>(
+      std::min<int64_t>({config.grown_batch_size, config.max_request_size / 2, config.buffer_memory / 16}));
+}
+
 absl::Status Producer::Engine::Accept(ProducerRecord& record, SendCallback& callback) {
   if (transactions_) SLIP_RETURN_IF_ERROR(transactions_->CheckSend());
   const auto now = std::chrono::steady_clock::now();
@@ -133,7 +139,8 @@ absl::Status Producer::Engine::Accept(ProducerRecord& record, SendCallback& call
   if (queue->Append(record, bytes, callback)) return absl::OkStatus();
   queue = topics_.QueueForNewBatch(record, bytes, queue);
   if (queue->Append(record, bytes, callback)) return absl::OkStatus();
-  const size_t batch_bytes = std::max(static_cast<size_t>(config_.batch_size), kBatchHeaderBytes + bytes);
+  const size_t batch_bytes = queue->NextBatchBytes(
+      std::max(static_cast<size_t>(config_.batch_size), kBatchHeaderBytes + bytes), GrownBatchBytes(config_));
   SLIP_ASSIGN_OR_RETURN(BatchMemory::Bytes memory, memory_.Take(batch_bytes, deadline));
   const auto batch = std::make_shared<PendingBatch>(*queue, memory_, batch_bytes, queue->options(), std::move(memory));
   queue->AppendToNew(record, bytes, callback, batch,

@@ -32,6 +32,9 @@ struct ProducerConfig {
   std::chrono::milliseconds linger{5};                  // a batch that is not full waits this long for more records
   std::chrono::milliseconds max_block{60'000};          // Send waits this long for metadata and memory together
   int32_t batch_size = 16'384;                          // bytes before compression
+  // Above batch_size: the batches of a partition grow up to this while they fill faster than `linger`. Only with
+  // idempotence, which keeps the order when a batch is too large for its topic and is split.
+  int32_t grown_batch_size = 0;
   int64_t buffer_memory = 32 << 20;
   int32_t max_request_size = 1 << 20;  // a record must fit
   Compression compression = Compression::kNone;

@@ -51,14 +51,21 @@ void RecordQueue::AppendToNew(const ProducerRecord& record, size_t bytes_max, Se
                               std::shared_ptr<PendingBatch> batch, const std::function<void()>& opened) {
   const std::lock_guard lock(mutex_);
   if (!HasRoom(bytes_max)) {
-    if (open_ != nullptr) {
-      open_->Seal();
-      full_.push_back(std::move(open_));
-    }
+    if (open_ != nullptr) full_.push_back(CloseOpenBatch());
     open_ = std::move(batch);
     opened();
   }
   Write(record, callback);
+}
+
+std::shared_ptr<PendingBatch> RecordQueue::CloseOpenBatch() {
+  wanted_bytes_ = 2 * open_->writer->size_bytes();
+  open_->Seal();
+  return std::move(open_);
+}
+
+size_t RecordQueue::NextBatchBytes(size_t bytes_min, size_t bytes_max) const {
+  return std::max(bytes_min, std::min({wanted_bytes_.load(), fitting_bytes_.load(), bytes_max}));
 }
 
 void RecordQueue::Write(const ProducerRecord& record, SendCallback& callback) {
@@ -75,19 +82,16 @@ std::vector<std::shared_ptr<PendingBatch>> RecordQueue::Take(std::chrono::steady
   const std::lock_guard lock(mutex_);
   std::vector<std::shared_ptr<PendingBatch>> taken(full_.begin(), full_.end());
   full_.clear();
-  if (open_ != nullptr && open_->created <= open_before) {
-    open_->Seal();
-    taken.push_back(std::move(open_));
-    open_ = nullptr;
-  }
+  if (open_ != nullptr && open_->created <= open_before) taken.push_back(CloseOpenBatch());
   return taken;
 }
 
-std::vector<std::shared_ptr<PendingBatch>> RecordQueue::Split(PendingBatch& batch) const {
+std::vector<std::shared_ptr<PendingBatch>> RecordQueue::Split(PendingBatch& batch) {
   const RecordBatchView view(batch.sealed);
   std::vector<std::byte> storage;
   const absl::StatusOr<ByteSpan> plain = PlainRecords(view, std::numeric_limits<int32_t>::max(), storage);
   SLIP_CHECK(plain.ok());
+  fitting_bytes_ = std::min(fitting_bytes_.load(), plain->size() / 2);
   RecordCursor cursor(view, *plain);
   std::vector<std::shared_ptr<PendingBatch>> halves;
   const size_t count = batch.receipts.size();

@@ -1,9 +1,11 @@
 // The batches of one partition: the open one, which takes records, and the full ones that wait to be sent.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <limits>
 #include <list>
 #include <memory>
 #include <mutex>
@@ -70,8 +72,11 @@ class RecordQueue {
   // Puts batches back that were taken, before all others.
   void PutBack(const std::vector<std::shared_ptr<PendingBatch>>& batches);
 
+  // Returns the size for the next batch, between these two: larger after full ones, smaller after half-empty ones.
+  size_t NextBatchBytes(size_t bytes_min, size_t bytes_max) const;
+
   // Returns the records of a batch that was taken in two batches. REQUIRES: it has several.
-  std::vector<std::shared_ptr<PendingBatch>> Split(PendingBatch& batch) const;
+  std::vector<std::shared_ptr<PendingBatch>> Split(PendingBatch& batch);
 
   const TopicPartition& name() const { return name_; }
   const BatchOptions& options() const { return options_; }
@@ -80,10 +85,13 @@ class RecordQueue {
 
  private:
   bool HasRoom(size_t bytes_max) const;
+  std::shared_ptr<PendingBatch> CloseOpenBatch();
   void Write(const ProducerRecord& record, SendCallback& callback);
 
   const TopicPartition name_;
   const BatchOptions options_;
+  std::atomic<size_t> wanted_bytes_ = 0;
+  std::atomic<size_t> fitting_bytes_ = std::numeric_limits<size_t>::max();  // half of a batch that was split
   std::mutex mutex_;
   std::deque<std::shared_ptr<PendingBatch>> full_;
   std::shared_ptr<PendingBatch> open_;

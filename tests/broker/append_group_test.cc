@@ -39,8 +39,10 @@ class AppendGroupTest : public LeaderTest {
   // Queues what Add has made, in one turn of the thread.
   void Send() {
     asio::post(io_, [this] {
-      for (Sent& sent : sent_)
-        if (sent.stage() == Stage::kNew) EXPECT_FALSE(handler_.CheckAndQueue(sent, topic_, led_, io_.get_executor()));
+      for (Sent& sent : sent_) {
+        if (sent.stage() != Stage::kNew) continue;
+        EXPECT_FALSE(handler_.CheckAndQueue(sent, topic_, led_, io_.get_executor()));
+      }
       handler_.WriteQueued(io_.get_executor());
     });
     Poll();

@@ -6,6 +6,7 @@
 
 #include "tests/support/failing_io.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/virtual_clock.h"
 
 namespace slipstream {
 namespace {
@@ -18,6 +19,7 @@ class ConfiguredTopicsTest : public ::testing::Test {
   ConfiguredTopicsTest() {
     LogManagerConfig config;
     config.log_dirs = {dir_.path() / "a", dir_.path() / "b"};
+    config.clock = &clock_;
     logs_ = *LogManager::Open(io_, config);
     Restart();
   }
@@ -61,6 +63,7 @@ class ConfiguredTopicsTest : public ::testing::Test {
 
   TempDir dir_;
   FailingIo io_;
+  VirtualClock clock_;
   std::unique_ptr<LogManager> logs_;
   TopicConfig defaults_;
   std::vector<FollowNotice> notices_;
@@ -89,7 +92,31 @@ TEST_F(ConfiguredTopicsTest, OnlyDefaultsThatDeleteGetAWarning) {
     EXPECT_EQ(notices_.size(), deletes ? 1U : 0U);
     for (const FollowNotice& notice : notices_) EXPECT_EQ(notice.severity, NoticeSeverity::kWarning);
   }
-  EXPECT_FALSE(std::filesystem::exists(FileIn("a")));
+  EXPECT_FALSE(IsStored(kOldId));
+}
+
+TEST_F(ConfiguredTopicsTest, WithoutAFileTheDefaultsWaitBeforeTheyDelete) {
+  Become(kOldId);
+  for (const char* log_dir : {"a", "b"}) std::filesystem::remove(FileIn(log_dir));
+  for (int starts = 0; starts < 2; ++starts) {
+    Restart();
+    EXPECT_TRUE(KeepsAll(kOldId));
+    EXPECT_TRUE(topics_->TopicsThatHaveWaited().empty());
+  }
+
+  clock_.Advance(ConfiguredTopics::kWaitWithoutFile);
+  EXPECT_EQ(topics_->TopicsThatHaveWaited(), std::vector<std::string>{"t"});
+  EXPECT_FALSE(KeepsAll(kOldId));
+  Restart();
+  EXPECT_FALSE(KeepsAll(kOldId));
+}
+
+TEST_F(ConfiguredTopicsTest, WithoutAFileConfigureEndsTheWait) {
+  Become(kOldId);
+  for (const char* log_dir : {"a", "b"}) std::filesystem::remove(FileIn(log_dir));
+  Restart();
+  Configure();
+  EXPECT_FALSE(KeepsAll(kOldId));
 }
 
 TEST_F(ConfiguredTopicsTest, OnlyIdsWithALogAreStored) {

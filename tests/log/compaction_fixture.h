@@ -7,6 +7,7 @@
 
 #include "log/producer_snapshot.h"
 #include "tests/support/compacted_log.h"
+#include "tests/support/snapshot_files.h"
 
 namespace slipstream {
 

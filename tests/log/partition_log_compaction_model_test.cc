@@ -13,6 +13,7 @@
 #include "tests/support/compacted_log.h"
 #include "tests/support/maintenance.h"
 #include "tests/support/simulated_disk.h"
+#include "tests/support/snapshot_files.h"
 
 namespace slipstream {
 namespace {

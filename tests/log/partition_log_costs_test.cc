@@ -6,6 +6,7 @@
 #include "log/segment/transaction_index.h"
 #include "log/segment_repair.h"
 #include "tests/log/partition_log_fixture.h"
+#include "tests/support/snapshot_files.h"
 
 namespace slipstream {
 namespace {

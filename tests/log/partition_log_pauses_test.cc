@@ -9,6 +9,7 @@
 #include "tests/support/interleaving_queue.h"
 #include "tests/support/run.h"
 #include "tests/support/simulated_disk.h"
+#include "tests/support/snapshot_files.h"
 #include "tests/support/temp_dir.h"
 
 namespace slipstream {

@@ -12,6 +12,7 @@
 #include "tests/support/failing_io.h"
 #include "tests/support/failing_queue.h"
 #include "tests/support/run.h"
+#include "tests/support/snapshot_files.h"
 #include "tests/support/temp_dir.h"
 
 namespace slipstream {

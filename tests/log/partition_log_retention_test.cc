@@ -16,6 +16,7 @@
 #include "tests/support/memory_io.h"
 #include "tests/support/open_files.h"
 #include "tests/support/run.h"
+#include "tests/support/snapshot_files.h"
 #include "tests/support/temp_dir.h"
 
 namespace slipstream {

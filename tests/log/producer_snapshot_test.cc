@@ -6,6 +6,7 @@
 #include "tests/support/batches.h"
 #include "tests/support/hex.h"
 #include "tests/support/memory_io.h"
+#include "tests/support/snapshot_files.h"
 
 namespace slipstream {
 namespace {

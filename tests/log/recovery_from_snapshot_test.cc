@@ -9,6 +9,7 @@
 #include "tests/support/log_checks.h"
 #include "tests/support/run.h"
 #include "tests/support/simulated_disk.h"
+#include "tests/support/snapshot_files.h"
 
 namespace slipstream {
 namespace {

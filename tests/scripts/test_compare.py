@@ -77,7 +77,7 @@ class TargetsTest(unittest.TestCase):
 
     def test_the_file_is_valid_and_covers_each_group(self):
         self.assertEqual({target.group for target in targets.read_targets()},
-                         {"appends", "floor", "sustained", "replication", "embedders", "failover", "threads", "catch-up", "idle", "mirror",
+                         {"appends", "languages", "floor", "sustained", "replication", "embedders", "failover", "threads", "catch-up", "idle", "mirror",
                           "mirror-lag"})
 
     def test_a_mistake_in_the_file_is_named(self):
@@ -198,11 +198,12 @@ class FetchersTest(unittest.TestCase):
 
 
 class AppendsTest(unittest.TestCase):
-    RATES = {"this": 2000, "other": 1500, "dragonboat": 1000}
+    RATES = {"this": 2000, "other": 1500, "pebble": 1000, "tan": 800}
 
     def run_appends(self, *words):
         """Returns the argument of the exit, stdout, and the program and the load of each round."""
-        def measure_round(trial, program, load):
+        def measure_round(trial, programs, load):
+            program = programs.variables.get("STORE", programs.leader)
             rounds.append((program, load))
             figures = {replicas.RATE: self.RATES[program], replicas.MEDIAN: 10, replicas.P99: 20, replicas.CPU: self.RATES[program] / 1000}
             return figures | ({replicas.FSYNCS: 12} if load.is_durable else {})
@@ -218,16 +219,16 @@ class AppendsTest(unittest.TestCase):
         load = replicas.Load(is_durable=False, payload_bytes=128, in_flight=64, partitions=16)
         self.assertEqual((code, rounds), (0, [(program, load) for program in ("this", "other", "other", "this")]))
 
-    def test_the_targets_judge_eight_rows_without_kafka(self):
+    def test_the_targets_judge_their_rows_without_kafka(self):
         code, _, rounds = self.run_appends("targets", "--only", "appends", "--rounds", "1")
-        self.assertIn("1 of 3 are not met: appends-cpu", code)
-        loads = itertools.starmap(replicas.Load, itertools.product((True, False), [128], (64, 1024), (1, 16)))
-        self.assertCountEqual(rounds, itertools.product(("this", "dragonboat"), loads))
+        self.assertIn("1 of 4 are not met: appends-cpu", code)
+        work = [*itertools.product([128], (64, 1024), (1, 16, 256, 1000)), (16384, 64, 1)]
+        loads = [replicas.Load(is_durable, *each) for is_durable in (True, False) for each in work]
+        self.assertCountEqual(rounds, itertools.product(("this", "pebble", "tan"), loads))
 
-    def test_the_page_shows_both_sides_of_each_row(self):
+    def test_the_page_shows_dragonboats_better_store(self):
         text = page_sections.SECTIONS["appends"].text(page_sections.Results(self.run_appends("appends")[1]))
-        self.assertIn("| durable, 16 KB, 64 in flight | the library | 2,000 | 10 | 20 | 2 | 12 |\n| | dragonboat | 1,000 | 10 | 20 | 1 | 12 |\n"
-                      "| memory, 128 B, 1 in flight | the library | 2,000 | 10 | 20 | 2 | - |\n", text)
+        self.assertIn("| durable, 16 KB, 64 in flight | 2,000 | 1,000 | 2.0 | 20 | 20 | 2 | 1 |\n", text)
 
     def test_fsyncs_that_perf_has_not_counted_are_no_zero(self):
         for output, expected in ((f"17,,{fsyncs.EVENT},1203608,100.00,,", 17), (f"<not counted>,,{fsyncs.EVENT},0,0.00,,", None),

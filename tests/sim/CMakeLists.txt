@@ -21,9 +21,10 @@ endfunction()
 slipstream_simulator(sim ${CMAKE_CURRENT_SOURCE_DIR} slipstream_test_support)
 slipstream_simulator(sim_cluster ${CMAKE_CURRENT_SOURCE_DIR}/cluster slipstream_sim slipstream_controller)
 slipstream_simulator(sim_flush ${CMAKE_CURRENT_SOURCE_DIR}/flush slipstream_test_support)
-slipstream_simulator_program(slipstream-sim main.cc "slipstream_sim_cluster;slipstream_sim_flush")
-file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*_test.cc)
-slipstream_test_program(sim 10 OPTIMIZED SOURCES ${tests} LIBRARIES slipstream_sim_cluster)
+slipstream_simulator(sim_journal ${CMAKE_CURRENT_SOURCE_DIR}/journal slipstream_test_support)
+slipstream_simulator_program(slipstream-sim main.cc "slipstream_sim_cluster;slipstream_sim_flush;slipstream_sim_journal")
+file(GLOB tests CONFIGURE_DEPENDS *_test.cc cluster/*_test.cc journal/*_test.cc)
+slipstream_test_program(sim 10 OPTIMIZED SOURCES ${tests} LIBRARIES slipstream_sim_cluster slipstream_sim_journal)
 
 # What the simulators of mirrors and links share. It replaces the system's clocks, so they have programs of their own.
 slipstream_simulator(sim_kafka ${CMAKE_CURRENT_SOURCE_DIR}/kafka slipstream_sim)
@@ -35,6 +36,7 @@ slipstream_seeds(sim_seeds 20 300 slipstream-sim)
 slipstream_seeds(sim_cluster_seeds 20 200 slipstream-sim --cluster)
 slipstream_seeds(sim_damage_seeds 20 60 slipstream-sim --damage)
 slipstream_seeds(sim_flush_seeds 5 300 slipstream-sim --flushes)
+slipstream_seeds(sim_journal_seeds 10 200 slipstream-sim --journals)
 # A follower's disk is full just when a truncation must shorten its epoch file.
 slipstream_cxx_test(sim_truncation_on_full_disk 1 slipstream-sim --members --no-barriers --seed 7680 --quiet)
 # A broker loses power while it creates the log of a recreated topic, whose state a full disk has kept it from storing.

@@ -8,6 +8,7 @@
 #include "log/base/check.h"
 #include "tests/sim/cluster/simulation.h"
 #include "tests/sim/flush/simulation.h"
+#include "tests/sim/journal/simulation.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/simulation.h"
 
@@ -15,15 +16,15 @@ namespace slipstream::sim {
 namespace {
 
 constexpr const char* kUsage =
-    "usage: slipstream-sim [--cluster | --members | --damage | --flushes] --seed N [--count M] [--steps S] "
-    "[--no-barriers]\n"
-    "                      [--quiet | --events]\n"
+    "usage: slipstream-sim [--cluster | --members | --damage | --flushes | --journals] --seed N [--count M]\n"
+    "                      [--steps S] [--no-barriers] [--quiet | --events]\n"
     "  runs the simulations of the seeds N .. N+M-1, all of them; ends with 1 if any broke an invariant,\n"
     "  or if 300 or more had not every kind of move between lanes\n"
     "  --cluster: brokers of ours that lead, follow and elect; else one node that follows leaders of a model\n"
     "  --members: as --cluster, and each seed runs the library's Cluster and Member\n"
     "  --damage: as --cluster, and each seed damages files\n"
     "  --flushes: one log, whose flushes run beside its other work\n"
+    "  --journals: the logs of two log dirs, with a power cut after each step\n"
     "  --no-barriers: no leader proves its leadership; proofs change the timing of all fetches of a seed\n";
 
 constexpr uint64_t kSeedsWithAllMoves = 300;
@@ -67,12 +68,14 @@ struct Totals {
 int Main(int argc, char** argv) {
   SeedFlags flags;
   bool is_cluster = false, has_members = false, has_only_flushes = false, lacks_barriers = false, has_damage = false;
+  bool has_journals = false;
   uint64_t steps = Length{}.steps;
   if (!ParseFlags(argc, argv, flags,
                   {{"--cluster", &is_cluster},
                    {"--members", &has_members},
                    {"--damage", &has_damage},
                    {"--flushes", &has_only_flushes},
+                   {"--journals", &has_journals},
                    {"--no-barriers", &lacks_barriers}},
                   {{"--steps", &steps}})) {
     std::fputs(kUsage, stderr);
@@ -80,6 +83,7 @@ int Main(int argc, char** argv) {
   }
   TellSeedWhenFatal();
   if (has_only_flushes) return RunSeeds(flags, "logs", SimulateFlushes);
+  if (has_journals) return RunSeeds(flags, "nodes", SimulateJournals);
   const auto draw_cluster = [&](uint64_t seed) {
     cluster::ClusterOptions options = cluster::ClusterOptions::Draw(seed, has_members);
     while (has_damage && !options.Damages())

@@ -81,24 +81,5 @@ TEST(LeaderThrottleTest, Rq08_BytesOfListedPartitionsCountWhateverFollowerTheyGo
   EXPECT_EQ(throttle.quota().byte_rate(At(0)), 120);
 }
 
-struct ParkedCase {
-  const char* name;
-  bool withheld, on_older_segment;
-  ParkedShare expected;
-};
-
-class ShareOfParkedFetchTest : public ::testing::TestWithParam<ParkedCase> {};
-
-TEST_P(ShareOfParkedFetchTest, Rq09_DecisionTable) {
-  EXPECT_EQ(ShareOfParkedFetch(GetParam().withheld, GetParam().on_older_segment, 77), GetParam().expected);
-}
-
-INSTANTIATE_TEST_SUITE_P(Table, ShareOfParkedFetchTest,
-                         ::testing::Values(ParkedCase{"BytesCount", false, false, {.completes = false, .bytes = 77}},
-                                           ParkedCase{"ARollCompletes", false, true, {.completes = true, .bytes = 0}},
-                                           ParkedCase{"WithheldBytesDoNot", true, false, {}},
-                                           ParkedCase{"NorARoll", true, true, {}}),
-                         [](const auto& test) { return test.param.name; });
-
 }  // namespace
 }  // namespace slipstream

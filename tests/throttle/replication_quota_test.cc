@@ -32,14 +32,6 @@ TEST(ReplicationQuotaTest, Rq01_ABoundActsAtOnceOnWhatWasRecordedBefore) {
   EXPECT_FALSE(quota.IsExceeded(At(0)));
 }
 
-TEST(ReplicationQuotaTest, Rq01_TheBrokersBoundComesBeforeTheClustersDefault) {
-  EXPECT_EQ(EffectiveBound(std::nullopt, std::nullopt), kUnlimitedRate);
-  EXPECT_EQ(EffectiveBound(std::nullopt, 7), 7);
-  EXPECT_EQ(EffectiveBound(5, 7), 5);
-  EXPECT_EQ(EffectiveBound(5, std::nullopt), 5);
-  EXPECT_EQ(EffectiveBound(0, 7), 0);
-}
-
 TEST(ReplicationQuotaTest, Rq02_ExceededIsStrictlyAboveTheBound) {
   ReplicationQuota quota({}, At(0));
   quota.set_bound(0);

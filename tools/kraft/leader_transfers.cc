@@ -63,8 +63,7 @@ std::vector<BrokerId> TransferPlanner::WithKafkaInOwnPlace(const AssignedPartiti
 }
 
 std::optional<TopicPartition> TransferPlanner::FindFragile(const ClusterImage& image) const {
-  if (std::ranges::count_if(facts_.brokers, [](const auto& broker) { return broker.second.is_kafka; }) < 2)
-    return std::nullopt;
+  if (facts_.brokers.size() < 2) return std::nullopt;
 
   for (const auto& [id, topic] : image.topics()) {
     if (!IsInternalTopic(topic.name)) continue;

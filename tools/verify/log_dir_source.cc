@@ -12,6 +12,7 @@
 #include "log/dir/directory_lock.h"
 #include "log/dir/meta_properties.h"
 #include "log/dir/partition_metadata.h"
+#include "log/journal/journal_replay.h"
 #include "log/segment/batch_header_reader.h"
 #include "log/segment/segment_name.h"
 #include "log/segment/segment_scan.h"
@@ -235,6 +236,7 @@ absl::StatusOr<std::unique_ptr<LogDirSource>> LogDirSource::Open(FileIo& io, con
 
 absl::Status LogDirSource::AddPartitionsOf(const std::filesystem::path& log_dir) {
   if (!io_.Exists(log_dir)) return absl::NotFoundError(absl::StrCat(log_dir.native(), " does not exist"));
+  SLIP_RETURN_IF_ERROR(CheckJournalIsReplayed(io_, log_dir));
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, io_.List(log_dir, /*directories=*/true));
   const size_t known = log_dirs_.size();
   for (const std::string& name : names) {

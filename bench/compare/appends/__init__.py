@@ -1,8 +1,12 @@
-"""Measures the library's Append beside dragonboat, a Raft library in Go: three processes on loopback, with the writers in the leader's.
+"""Measures the library's AppendRecord beside dragonboat, a Raft library in Go: three processes on loopback, with the writers in the leader's.
 
 Each write is one call, and its acknowledgement starts the next one. The library waits for all three in-sync replicas, and Raft for two.
 "durable" has the logs in --dir, and a replica syncs a write before it counts. "memory" has them in /dev/shm, and takes up to 5 GB there.
-The library has flush.messages=1 for "durable", and flush.messages=none for "memory".
+The library has flush.messages=1 for "durable", and flush.messages=none for "memory". Each round of dragonboat runs on Pebble and on Tan,
+and the faster one counts.
+
+"library" is C++. --languages adds leaders in C, Rust and Go, and takes the rows with a star. "goroutines" have a goroutine for each write
+in flight, which waits for its result. The others' calls return at once.
 
 Each round starts with empty logs. CPU time is that of all three processes, unless the leader is named. The fsyncs of all three are
 counted after the timed window, which needs ext4 and a perf that may use tracepoints. Otherwise, and in memory, their column has a dash.
@@ -13,51 +17,82 @@ import contextlib
 import dataclasses
 import functools
 import pathlib
+from collections.abc import Callable, Sequence
 
-from bench.compare.appends.programs import dragonboat_replica, replica_of, this_replica
-from bench.compare.appends.replicas import COLUMNS, Load, measure_round
+from bench.compare.appends.programs import c_leader, dragonboat_replica, go_leader, replica_of, rust_leader, this_replica
+from bench.compare.appends.replicas import COLUMNS, RATE, Load, Programs, measure_round
 from bench.compare.comparison import OTHER
 from bench.compare.replication import run_and_report
 from bench.compare.replication.cluster import Cluster, NoCluster
+from bench.compare.replication.results import Figures
 from bench.compare.replication.testbed import Job, add_testbed_arguments
 from bench.compare.replication.trial import LIBRARY, Case, Trial
 
 DRAGONBOAT, OTHER_LIBRARY = "dragonboat", f"{LIBRARY}, {OTHER}"
+IN_C, IN_RUST, IN_GO, GO_GOROUTINES, DRAGONBOAT_GOROUTINES = "c", "rust", "go", "go-goroutines", "dragonboat-goroutines"
 # Bytes, writes in flight and partitions, by the end of a row's name.
-WORK = {"1": (128, 1, 1), "64": (128, 64, 1), "1024": (128, 1024, 1), "64x16": (128, 64, 16), "1024x16": (128, 1024, 16), "16k": (16384, 64, 1)}
+WORK = {"1": (128, 1, 1), "64": (128, 64, 1), "1024": (128, 1024, 1),
+        **{f"{in_flight}x{partitions}": (128, in_flight, partitions) for partitions in (16, 256, 1000) for in_flight in (64, 1024)},
+        "16k": (16384, 64, 1)}
 LOADS = {f"{mode}-{name}": Load(mode == "durable", *work) for mode in ("durable", "memory") for name, work in WORK.items()}
+LOADS["durable-1024x16-far"] = Load(True, *WORK["1024x16"], round_trip_ms=1)
+IN_EACH_LANGUAGE = ("durable-64", "durable-1024x256", "memory-1024")
 
 
 def shape_of(load: Load) -> str:
     size = f"{load.payload_bytes} B" if load.payload_bytes < 1024 else f"{load.payload_bytes // 1024} KB"
-    partitions = f", {load.partitions} partitions" if load.partitions > 1 else ""
-    return f"{'durable' if load.is_durable else 'memory'}, {size}, {load.in_flight:,} in flight{partitions}"
+    partitions = f", {load.partitions:,} partitions" if load.partitions > 1 else ""
+    distance = f", {load.round_trip_ms} ms apart" if load.round_trip_ms else ""
+    return f"{'durable' if load.is_durable else 'memory'}, {size}, {load.in_flight:,} in flight{partitions}{distance}"
+
+
+def variants_of(who: str, directory: pathlib.Path, beside: pathlib.Path | None) -> list[Programs]:
+    output = directory / who.replace(" ", "")
+    writers = {"WRITERS": "goroutines"} if who in (GO_GOROUTINES, DRAGONBOAT_GOROUTINES) else {}
+    if who in (DRAGONBOAT, DRAGONBOAT_GOROUTINES):
+        replica = dragonboat_replica(output)
+        return [Programs(replica, replica, writers | {"STORE": store}) for store in ("pebble", "tan")]
+
+    replica = replica_of(beside, output) if beside and who == OTHER_LIBRARY else this_replica(directory / "replica")
+    leaders: dict[str, Callable[[pathlib.Path], pathlib.Path]] = {IN_C: c_leader, IN_RUST: rust_leader, IN_GO: go_leader, GO_GOROUTINES: go_leader}
+    return [Programs(leaders[who](output) if who in leaders else replica, replica, writers)]
+
+
+def best_round(trial: Trial, variants: Sequence[Programs], load: Load) -> Figures:
+    return max((measure_round(trial, programs, load) for programs in variants), key=lambda figures: figures[RATE])
 
 
 def run(trial: Trial, cluster: Cluster, beside: pathlib.Path | None = None) -> None:
-    builders = {LIBRARY: this_replica, DRAGONBOAT: dragonboat_replica} | ({OTHER_LIBRARY: functools.partial(replica_of, beside)} if beside else {})
-    programs = {who: builders[who](trial.directory / f"replica-{number}") for number, who in enumerate(trial.who)}
-
+    contenders = {who: variants_of(who, trial.directory, beside) for who in trial.who}
     for load in LOADS.values():
-        rounds = {who: functools.partial(measure_round, trial, program, load) for who, program in programs.items()}
+        rounds = {who: functools.partial(best_round, trial, variants, load) for who, variants in contenders.items()}
         trial.measure_in_turns(cluster, shape_of(load), rounds)
 
 
 CASE = Case("appends", "three replicas, one call for each write", run, [shape_of(load) for load in LOADS.values()], COLUMNS,
             contenders=(LIBRARY, OTHER_LIBRARY, DRAGONBOAT), own_cluster=lambda *_: contextlib.nullcontext(NoCluster()))
+LANGUAGES = dataclasses.replace(CASE, name="languages", title="three replicas, with the leader in each language",
+                                shapes=[shape_of(LOADS[name]) for name in IN_EACH_LANGUAGE],
+                                contenders=(LIBRARY, IN_C, IN_RUST, IN_GO, DRAGONBOAT, GO_GOROUTINES, DRAGONBOAT_GOROUTINES))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.epilog = "rows:\n" + "\n".join(f"  {name:17}{shape_of(load)}" for name, load in LOADS.items())
+    rows = (f"  {name + '*' * (name in IN_EACH_LANGUAGE):22}{shape_of(load)}" for name, load in LOADS.items())
+    parser.epilog = "rows:\n" + "\n".join(rows)
     parser.add_argument("--only", action="append", choices=LOADS, metavar="ROW", help="measure only this row; can be repeated")
-    parser.add_argument("--who", action="append", choices=(LIBRARY, DRAGONBOAT), help="measure only this one; can be repeated")
+    parser.add_argument("--languages", action="store_true", help="compare the languages")
+    parser.add_argument("--who", action="append", choices=LANGUAGES.contenders, help="measure only this one; can be repeated")
     parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM",
                         help="measure the library of another slipstream too: PREFIX/bin/slipstream, or one with append_replica beside it")
     add_testbed_arguments(parser)
 
 
 def main(options: argparse.Namespace) -> None:
-    wanted = [*(options.who or (LIBRARY, DRAGONBOAT)), *([OTHER_LIBRARY] if options.beside else [])]
-    shapes = [shape_of(load) for name, load in LOADS.items() if name in (options.only or LOADS)]
-    case = dataclasses.replace(CASE, run=functools.partial(run, beside=options.beside and options.beside.resolve()))
-    run_and_report([Job(case, shapes, [who for who in CASE.contenders if who in wanted])], options, options.beside)
+    case = LANGUAGES if options.languages or not set(options.who or ()) <= set(CASE.contenders) else CASE
+    wanted = [*(options.who or LANGUAGES.contenders), *([OTHER_LIBRARY] if options.beside else [])]
+    shapes = [shape_of(load) for name, load in LOADS.items() if name in options.only] if options.only else case.shapes
+    if not set(shapes) <= set(case.shapes):
+        raise SystemExit(f"scripts/compare appends: other languages are measured only in the rows {', '.join(IN_EACH_LANGUAGE)}")
+
+    case = dataclasses.replace(case, run=functools.partial(run, beside=options.beside and options.beside.resolve()))
+    run_and_report([Job(case, shapes, [who for who in case.contenders if who in wanted])], options, options.beside)

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <deque>
+#include <format>
 #include <iostream>
 #include <latch>
 #include <map>
@@ -56,13 +57,18 @@ Settings ParseArguments(const std::vector<std::string>& words) {
 }
 
 std::unique_ptr<Replicas> OpenReplicas(const Settings& settings) {
+  const auto address = [&](const char* host, int32_t id) {
+    return std::format("{}:{}", host, settings.first_port + id - 1);
+  };
+  const char* const peer_host = std::getenv("PEER_HOST");
+  if (peer_host == nullptr) Fail("set PEER_HOST");
   std::map<int32_t, std::string> addresses;
-  for (const int32_t id : {1, 2, 3}) addresses[id] = "127.0.0.1:" + std::to_string(settings.first_port + id - 1);
+  for (const int32_t id : {1, 2, 3}) addresses[id] = address(peer_host, id);
 
   Replicas::Options options{.broker_id = settings.id,
                             .cluster_id = "appends",
                             .log_dirs = {settings.directory},
-                            .listen = addresses.at(settings.id),
+                            .listen = address("127.0.0.1", settings.id),
                             .properties = {{"min.insync.replicas", "2"}},
                             .on_isr_changes = [](const std::vector<Replicas::IsrChange>&) {},
                             .on_notice = [](const std::string& text) { std::cerr << text << '\n'; }};
@@ -71,8 +77,9 @@ std::unique_ptr<Replicas> OpenReplicas(const Settings& settings) {
   std::unique_ptr<Replicas> replicas;
   Check(Replicas::Open(options, replicas));
   Check(replicas->SetBrokers(addresses));
-  for (int32_t index = 0; index < settings.partitions; ++index)
-    Check(replicas->Become({{kTopic, index}, {1}, {1, 2, 3}, {1, 2, 3}, kLeader, 0, 0}));
+  std::vector<Replicas::State> states(settings.partitions, {{kTopic, 0}, {1}, {1, 2, 3}, {1, 2, 3}, kLeader, 0, 0});
+  for (int32_t index = 0; index < settings.partitions; ++index) states[index].partition.index = index;
+  for (const Replicas::Status& status : replicas->BecomeAll(states)) Check(status);
   return replicas;
 }
 
@@ -82,14 +89,14 @@ int64_t StoredRecords(const Replicas& replicas) {
   return records;
 }
 
-// Keeps a fixed number of writes in flight. A write is one call of Append, with a new batch of one record.
+// Keeps a fixed number of writes in flight. A write is one call of AppendRecord.
 class Load {
  public:
   Load(Replicas& replicas, const Settings& settings)
-      : replicas_(replicas), payload_(settings.bytes, 0), unfinished_(settings.writes_in_flight) {
+      : replicas_(replicas), settings_(settings), payload_(settings.bytes, 0), unfinished_(settings.writes_in_flight) {
     std::ranges::generate(payload_, [random = std::mt19937()]() mutable { return static_cast<char>(random()); });
     for (int i = 0; i < settings.writes_in_flight; ++i)
-      writers_.push_back({.partition = {kTopic, i % settings.partitions}});
+      writers_.push_back({.first = i % settings.partitions, .partition = i % settings.partitions});
   }
 
   void Start() {
@@ -109,34 +116,33 @@ class Load {
 
  private:
   struct Writer {
-    Replicas::Partition partition;
-    std::vector<std::byte> batch = {};
+    int32_t first = 0, partition = 0;
     Clock::time_point began = {};
   };
 
   void Write(Writer& writer) {
     writer.began = Clock::now();
-    writer.batch = Replicas::MakeBatch(records_);
-    replicas_.Append({.partition = writer.partition, .batch = writer.batch},
-                     [this, &writer](const Replicas::Status& status, const Replicas::Appended&) {
-                       Check(status);
-                       OnAcknowledged(writer);
-                     });
+    replicas_.AppendRecord({.partition = {kTopic, writer.partition}, .value = payload_},
+                           [this, &writer](const Replicas::Status& status, int64_t) {
+                             Check(status);
+                             OnAcknowledged(writer);
+                           });
   }
 
   void OnAcknowledged(Writer& writer) {
     ++acknowledged_;
     if (is_recording_) latencies_.push_back(Clock::now() - writer.began);
 
-    if (is_finishing_)
-      unfinished_.count_down();
-    else
-      Write(writer);
+    if (is_finishing_) return unfinished_.count_down();
+
+    writer.partition += settings_.writes_in_flight;
+    if (writer.partition >= settings_.partitions) writer.partition = writer.first;
+    Write(writer);
   }
 
   Replicas& replicas_;
+  const Settings& settings_;
   std::string payload_;
-  const std::vector<Replicas::Record> records_ = {{.value = payload_}};
   std::vector<Writer> writers_;
   std::deque<std::chrono::nanoseconds> latencies_;  // only the thread of `done` adds to it
   std::atomic<int64_t> acknowledged_ = 0;

@@ -1,7 +1,8 @@
-"""Runs three replicas of append_replica.cc or of dragonboat/main.go, and measures one round. Replica 1 leads, and has the writers.
+"""Runs three replicas, and measures one round. Replica 1 leads, and has the writers.
 
-Both programs take the arguments DIRECTORY ID FIRST_PORT DURABLE BYTES IN_FLIGHT PARTITIONS. They read one command a line, and exit at the
-end of their input. Each response is a line that begins with a count: the leader's acknowledged writes, or the writes that a follower has.
+All programs take the arguments DIRECTORY ID FIRST_PORT DURABLE BYTES IN_FLIGHT PARTITIONS, and reach their peers at PEER_HOST.
+With fewer writes in flight than partitions, the writers in C++ and Go take the partitions in turns. The programs read one command a line,
+and exit at the end of their input. Each response is a line that begins with a count: the leader's acknowledged writes, or the writes that a follower has.
 
   count         only responds
   write         starts the writes; each acknowledgement starts the next one
@@ -10,18 +11,21 @@ end of their input. Each response is a line that begins with a count: the leader
 """
 
 import contextlib
+import os
 import pathlib
 import select
 import subprocess
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from bench.compare.appends.fsyncs import can_count_fsyncs, counting_fsyncs
 from bench.compare.comparison import process_cpu, settle
+from bench.compare.replication.cluster import LeftOut
 from bench.compare.replication.results import Figures
 from bench.compare.replication.testbed import new_directory
 from bench.compare.replication.trial import Trial
+from tests.support.delay_line import delay_line, far_address, what_is_missing
 from tests.support.ports import free_port_range
 from tests.support.program_runs import wait_until
 
@@ -38,10 +42,17 @@ class Load(NamedTuple):
     payload_bytes: int
     in_flight: int  # of all partitions together
     partitions: int
+    round_trip_ms: int = 0
 
     def log_bytes(self, seconds: float) -> float:
         """Estimates how far all three logs can grow, if each write takes at least 0.1 ms."""
         return 3 * seconds * min(self.in_flight * self.payload_bytes / 1e-4, PAYLOAD_BYTES_PER_SECOND)
+
+
+class Programs(NamedTuple):
+    leader: pathlib.Path
+    follower: pathlib.Path
+    variables: Mapping[str, str] = {}
 
 
 class Replica:
@@ -64,12 +75,26 @@ class Replica:
 
 
 @contextlib.contextmanager
-def running_replica(program: pathlib.Path, directory: pathlib.Path, number: int, first_port: int, load: Load) -> Iterator[Replica]:
+def peer_host(directory: pathlib.Path, load: Load) -> Iterator[str]:
+    if not load.round_trip_ms:
+        yield "127.0.0.1"
+        return
+    if missing := what_is_missing():
+        raise LeftOut(missing)
+    with delay_line(directory) as line:
+        line.set_round_trip(1, load.round_trip_ms)
+        yield far_address(1)
+
+
+@contextlib.contextmanager
+def running_replica(programs: Programs, directory: pathlib.Path, number: int, host: str, first_port: int, load: Load) -> Iterator[Replica]:
     """Yields once the replica listens."""
-    command = [str(word) for word in (program, directory / str(number), number, first_port, *map(int, load))]
+    command = [str(word) for word in (programs.leader if number == 1 else programs.follower, directory / str(number), number, first_port,
+                                      int(load.is_durable), load.payload_bytes, load.in_flight, load.partitions)]
     log = directory / f"{number}.err"
     with open(log, "w") as errors:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
+                                   env=os.environ | {**programs.variables, "PEER_HOST": host})
     try:
         replica = Replica(process, log)
         replica.count()
@@ -111,17 +136,19 @@ def count_fsyncs(replicas: Sequence[Replica], load: Load, seconds: float) -> Fig
     return {FSYNCS: 1000 * fsyncs / writes}
 
 
-def measure_round(trial: Trial, program: pathlib.Path, load: Load) -> Figures:
+def measure_round(trial: Trial, programs: Programs, load: Load) -> Figures:
     """Starts from empty logs. Fails unless both followers end with exactly the acknowledged writes."""
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(new_directory(trial.directory if load.is_durable else MEMORY_DIRECTORY))
+        host = stack.enter_context(peer_host(directory, load))
         first_port = free_port_range(3)
-        leader, *followers = replicas = [stack.enter_context(running_replica(program, directory, number, first_port, load))
+        leader, *followers = replicas = [stack.enter_context(running_replica(programs, directory, number, host, first_port, load))
                                          for number in (1, 2, 3)]
         settle(load.log_bytes(trial.seconds(WARM_UP_SECONDS + WINDOW_SECONDS)))
 
         leader.count("write")
-        wait_until(lambda: all(replica.count() > load.in_flight for replica in replicas), "the first writes on each replica", step=0.02)
+        first_writes = 3 * max(load.in_flight, load.partitions)  # a log's first write creates files
+        wait_until(lambda: all(replica.count() > first_writes for replica in replicas), "the first writes on each replica", step=0.02)
         keep_writing(leader, load, trial.seconds(WARM_UP_SECONDS))
         figures = time_window(replicas, load, trial.seconds(WINDOW_SECONDS))
         if load.is_durable and can_count_fsyncs(trial.directory):

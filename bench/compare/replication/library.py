@@ -28,19 +28,25 @@ class LibraryCluster(Cluster):
         """The example deletes no topics. They stay idle until the case ends."""
 
 
-def build_example(programs: pathlib.Path) -> None:
-    """Links to the library that was built or installed with the program. An installation would need a build of all targets."""
+def shared_library() -> pathlib.Path:
+    """Returns the folder of the library that was built or installed with the program. An installation would need a build of all targets."""
     folder = program().parent
     libraries = [*folder.glob("libslipstream.so"), *folder.parent.glob("lib*/libslipstream.so"), *folder.parent.glob("lib/*/libslipstream.so")]
     if not libraries:
         raise LeftOut(f"{folder} has no libslipstream.so; build the target slipstream_c")
+    return libraries[0].parent
 
+
+def build_in_go(module: pathlib.Path, output: str, *packages: str) -> None:
     # Go's cache does not see a header change, but it sees flags.
     headers = zlib.crc32(b"".join(path.read_bytes() for path in sorted((ROOT / "include").rglob("*.h"))))
     environment = {"PKG_CONFIG": "true", "GOFLAGS": "-mod=readonly -buildvcs=false", "CGO_CFLAGS": f"-O2 -I{ROOT}/include -DHEADERS={headers}",
-                   "CGO_LDFLAGS": f"-L{libraries[0].parent} -lslipstream -Wl,-rpath,{libraries[0].parent}"}
-    subprocess.run(["go", "build", "-o", f"{programs}/", "./broker", "./controller"], cwd=ROOT / "examples" / "go-broker",
-                   env=os.environ | environment, check=True)
+                   "CGO_LDFLAGS": f"-L{shared_library()} -lslipstream -Wl,-rpath,{shared_library()}"}
+    subprocess.run(["go", "build", "-o", output, *packages], cwd=module, env=os.environ | environment, check=True)
+
+
+def build_example(programs: pathlib.Path) -> None:
+    build_in_go(ROOT / "examples" / "go-broker", f"{programs}/", "./broker", "./controller")
 
 
 @contextlib.contextmanager

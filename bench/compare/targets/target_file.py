@@ -12,7 +12,8 @@ from bench.compare.targets import catch_up, idle, mirror, mirror_lag
 
 PATH = ROOT / "bench" / "targets.toml"
 # In the order in which they run. idle is last, so that no case waits for the deletion of its partitions.
-CASES = replication.CASES | {case.name: case for case in (appends.CASE, transitions.CASE, catch_up.CASE, mirror.CASE, mirror_lag.CASE, idle.CASE)}
+CASES = replication.CASES | {case.name: case for case in (
+    appends.CASE, appends.LANGUAGES, transitions.CASE, catch_up.CASE, mirror.CASE, mirror_lag.CASE, idle.CASE)}
 
 
 class Target(NamedTuple):

@@ -19,13 +19,38 @@ pub struct Header<'a> {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record<'a> {
-    /// [`Batches::make`] ignores it.
+    /// Appends ignore it.
     pub offset: i64,
-    /// Milliseconds since 1970. For [`Batches::make`], 0 means now.
+    /// Milliseconds since 1970. In an append, 0 means now.
     pub timestamp: i64,
     pub key: Option<&'a [u8]>,
     pub value: Option<&'a [u8]>,
     pub headers: Vec<Header<'a>>,
+}
+
+impl Record<'_> {
+    pub(crate) fn headers_to_c(&self) -> Vec<sys::slipstream_header> {
+        let to_c = |header: &Header| sys::slipstream_header {
+            key: bytes_to_c(Some(header.key)),
+            value: bytes_to_c(header.value),
+        };
+        self.headers.iter().map(to_c).collect()
+    }
+
+    /// The result points into the record and into `headers`.
+    pub(crate) fn to_c(&self, headers: &[sys::slipstream_header]) -> Result<sys::slipstream_record> {
+        Ok(sys::slipstream_record {
+            header_count: headers
+                .len()
+                .try_into()
+                .map_err(|_| Error::invalid("a record has too many headers".into()))?,
+            headers: headers.as_ptr(),
+            timestamp: self.timestamp,
+            key: bytes_to_c(self.key),
+            value: bytes_to_c(self.value),
+            ..Default::default()
+        })
+    }
 }
 
 /// The idempotent or transactional producer of a batch.
@@ -56,25 +81,8 @@ pub struct Batches(pub(crate) Owned<sys::slipstream_batches>);
 impl Batches {
     /// Returns one batch for [`Replicas::append`](crate::Replicas::append). It needs at least one record.
     pub fn make(records: &[Record], producer: Option<BatchProducer>) -> Result<Self> {
-        let header_to_c = |header: &Header| sys::slipstream_header {
-            key: bytes_to_c(Some(header.key)),
-            value: bytes_to_c(header.value),
-        };
-        let headers: Vec<Vec<_>> =
-            records.iter().map(|record| record.headers.iter().map(header_to_c).collect()).collect();
-        let records = records.iter().zip(&headers).map(|(record, headers)| {
-            Ok(sys::slipstream_record {
-                header_count: headers
-                    .len()
-                    .try_into()
-                    .map_err(|_| Error::invalid("a record has too many headers".into()))?,
-                headers: headers.as_ptr(),
-                timestamp: record.timestamp,
-                key: bytes_to_c(record.key),
-                value: bytes_to_c(record.value),
-                ..Default::default()
-            })
-        });
+        let headers: Vec<_> = records.iter().map(Record::headers_to_c).collect();
+        let records = records.iter().zip(&headers).map(|(record, headers)| record.to_c(headers));
         let records = records.collect::<Result<Vec<_>>>()?;
         let producer = producer.map(|producer| sys::slipstream_batch_producer {
             flags: ffi::flag_if(producer.is_transactional, sys::SLIPSTREAM_TRANSACTIONAL),

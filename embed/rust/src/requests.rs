@@ -7,7 +7,7 @@ use std::ptr::{self, NonNull};
 use std::time::Duration;
 
 use crate::ffi::{self, Owned, flag_if};
-use crate::{Partition, Replicas, Result, TopicId, sys};
+use crate::{Error, Partition, Record, Replicas, Result, TopicId, sys};
 
 /// Its `offset` is -1 if there is no such record.
 pub type ListedOffset = sys::slipstream_listed_offset;
@@ -203,6 +203,17 @@ pub struct EpochEnd {
 }
 
 impl Replicas {
+    /// Appends a copy of one record. An `EventKind::Appended` with its `offset` follows. Records that wait for a partition
+    /// together share a batch, and one that is refused fails alone.
+    pub fn append_record(&self, tag: u64, request: &AppendRequest, record: &Record) -> Result<()> {
+        if request.transactional_id.is_some() {
+            return Err(Error::invalid("a transaction needs a batch of its producer: use append".into()));
+        }
+        let headers = record.headers_to_c();
+        let (request, record) = (request.to_c(0, tag), record.to_c(&headers)?);
+        call!(slipstream_replicas_append_records(self.handle, &request, &record, 1))
+    }
+
     /// Appends a copy of one record batch, as a producer sends it. An `EventKind::Appended` follows.
     pub fn append(&self, tag: u64, request: &AppendRequest, batch: &[u8]) -> Result<()> {
         self.append_with(0, tag, request, batch.as_ptr(), batch.len())

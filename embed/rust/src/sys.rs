@@ -477,6 +477,17 @@ pub struct slipstream_reader {
 }
 
 #[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_records {
+    pub size: u32,
+    pub count: u32,
+    pub items: *const *const slipstream_record,
+    pub bytes: *const u8,
+    pub length: usize,
+}
+plain!(slipstream_records, size);
+
+#[repr(C)]
 pub struct slipstream_replicas {
     _opaque: [u8; 0],
 }
@@ -946,6 +957,7 @@ unsafe extern "C" {
     pub fn slipstream_reader_of_batches(batches: *const slipstream_batches, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_reader_new_committed(batches: *const c_void, length: usize, from: i64, aborted: *const slipstream_aborted_range, aborted_count: usize, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_reader_next(reader: *mut slipstream_reader, record: *mut *const slipstream_record, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_reader_next_records(reader: *mut slipstream_reader, records: *mut *const slipstream_records, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_open(options: *const slipstream_replicas_options, replicas: *mut *mut slipstream_replicas, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_adopt_copy(options: *const slipstream_replicas_options, source_cluster_id: *const c_char, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_close(replicas: *mut slipstream_replicas, error: *mut slipstream_error) -> slipstream_code;
@@ -968,6 +980,7 @@ unsafe extern "C" {
     pub fn slipstream_replicas_stored(replicas: *mut slipstream_replicas, list: *mut *mut slipstream_stored_list, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_unwritable(replicas: *mut slipstream_replicas, list: *mut *mut slipstream_partition_list, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_counters(replicas: *mut slipstream_replicas, counters: *mut slipstream_counters, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_replicas_append_records(replicas: *mut slipstream_replicas, requests: *const slipstream_append_request, records: *const slipstream_record, count: usize, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_append(replicas: *mut slipstream_replicas, request: *const slipstream_append_request, batch: *const c_void, length: usize, transactional_id: *const c_char, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_append_all(replicas: *mut slipstream_replicas, requests: *const slipstream_append_request, batches: *const slipstream_append_batch, count: usize, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_replicas_answer(replicas: *mut slipstream_replicas, check_id: u64, kafka_error: i32, error: *mut slipstream_error) -> slipstream_code;
@@ -1055,6 +1068,7 @@ layout!(slipstream_member_options, 24, size 0, heartbeat_interval_ms 4, client_a
 layout!(slipstream_header, 32, key 0, value 16);
 layout!(slipstream_record, 64, size 0, header_count 4, headers 8, offset 16, timestamp 24, key 32, value 48);
 layout!(slipstream_batch_producer, 24, size 0, flags 4, producer_id 8, producer_epoch 16, first_sequence 20);
+layout!(slipstream_records, 32, size 0, count 4, items 8, bytes 16, length 24);
 layout!(slipstream_replicas_options, 56, size 0, flags 4, broker_id 8, leader_threads 12, cluster_id 16, log_dirs 24, listen 32, properties 40, reserved 48);
 layout!(slipstream_partition_list, 16, count 0, items 8);
 layout!(slipstream_append_request, 304, size 0, flags 4, tag 8, partition 16, leader_epoch 272, timeout_ms 276, version 280, reserved 284, topic_id 288);

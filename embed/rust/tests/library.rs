@@ -524,6 +524,22 @@ fn broker_takes_over_a_copy() -> Result<()> {
 }
 
 #[test]
+fn each_appended_record_has_its_own_event() -> Result<()> {
+    let directory = Directory::new("append-record");
+    let broker = directory.leader()?;
+    for (tag, value) in (0..).zip(["a", "b"]) {
+        let record = Record { value: Some(value.as_bytes()), ..Default::default() };
+        broker.append_record(tag, &AppendRequest::new(orders()), &record)?;
+    }
+    let next = || match next_result(&broker).kind() {
+        EventKind::Appended { tag, result, appended } => (tag, result.is_ok(), appended.offset),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!([next(), next()], [(0, true, Some(0)), (1, true, Some(1))]);
+    Ok(())
+}
+
+#[test]
 fn append_all_has_an_event_for_each_request() -> Result<()> {
     let directory = Directory::new("append-all");
     let (broker, batch) = (directory.leader()?, batch_of("a", None));

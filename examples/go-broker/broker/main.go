@@ -39,6 +39,7 @@ func main() {
 	controllers := flag.String("controller", "127.0.0.1:9190", "the -rpc of each controller, with commas")
 	dir := flag.String("dir", "", "log dir (required)")
 	plaintext := flag.Bool("plaintext", false, cluster.PlaintextUsage)
+	upgrade := flag.String("upgrade", "", "the cluster id that a controller with a cluster.json has printed")
 	flag.Parse()
 	if *id < 1 || *id > cluster.BrokerIDMax || *dir == "" || flag.NArg() > 0 {
 		flag.Usage()
@@ -50,6 +51,10 @@ func main() {
 	properties := ""
 	if *plaintext {
 		properties = "security.protocol=PLAINTEXT"
+	}
+
+	if *upgrade != "" {
+		exitOn(slipstream.AdoptCopy(slipstream.Options{BrokerID: int32(*id), ClusterID: cluster.ID, LogDir: *dir}, *upgrade))
 	}
 
 	b := &broker{}

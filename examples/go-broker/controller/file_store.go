@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,9 +17,6 @@ type fileStore struct {
 }
 
 func openFileStore(path string) (Store, error) {
-	if _, err := os.Stat(filepath.Join(path, "cluster.json")); err == nil {
-		return nil, fmt.Errorf("%s is of an earlier version of this example; run that version, or choose new directories", path)
-	}
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, err
 	}

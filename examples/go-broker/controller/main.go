@@ -31,7 +31,6 @@ func main() {
 	store, err := openStore(*dir, *etcd)
 	exitOn(err)
 	controller := openController(store)
-	coordinator := openCoordinator(store, &controller.View)
 
 	clients, err := cluster.Listen(*listen, *plaintext)
 	exitOn(err)
@@ -40,6 +39,10 @@ func main() {
 	address := clients.Addr().String()
 
 	go wire.Accept(brokers, func(connection net.Conn) error { return controller.serveBroker(connection, address) })
+	if *dir != "" {
+		controller.upgrade(*dir)
+	}
+	coordinator := openCoordinator(store, &controller.View)
 	go coordinator.expireTransactions()
 	go wire.Serve(clients, func(request kmsg.Request) (kmsg.Response, error) {
 		switch request := request.(type) {

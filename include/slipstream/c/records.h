@@ -56,6 +56,18 @@ SLIPSTREAM_RESULT slipstream_reader_new_committed(const void* batches, size_t le
 SLIPSTREAM_RESULT slipstream_reader_next(slipstream_reader* reader, const slipstream_record** record,
                                          slipstream_error* error);
 
+typedef struct slipstream_records {
+  uint32_t size;
+  uint32_t count;  // 0: the end
+  const slipstream_record* const* items;
+  const uint8_t* bytes;  // all their keys, values and headers lie in these
+  size_t length;
+} slipstream_records;
+
+// Does the same for the next records, about 32 KB of them. It is for languages in which each call of C costs time.
+SLIPSTREAM_RESULT slipstream_reader_next_records(slipstream_reader* reader, const slipstream_records** records,
+                                                 slipstream_error* error);
+
 #ifdef __cplusplus
 }
 #endif

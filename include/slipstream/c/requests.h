@@ -6,6 +6,7 @@
 #ifndef SLIPSTREAM_C_REQUESTS_H
 #define SLIPSTREAM_C_REQUESTS_H
 
+#include "slipstream/c/records.h"
 #include "slipstream/c/replicas.h"
 
 #ifdef __cplusplus
@@ -36,6 +37,14 @@ typedef struct slipstream_append_request {
   uint32_t reserved;
   uint8_t topic_id[16];  // all 0: it is not checked
 } slipstream_append_request;
+// Appends a copy of records[i] as requests[i] says, in this order, as Replicas::AppendRecord does. Each record gets its
+// own SLIPSTREAM_EVENT_APPENDED, of which only `offset` is set. A timestamp of 0 or less means now. `version` and
+// BORROW have no effect. If the call fails, none has begun.
+SLIPSTREAM_RESULT slipstream_replicas_append_records(slipstream_replicas* replicas,
+                                                     const slipstream_append_request* requests,
+                                                     const slipstream_record* records, size_t count,
+                                                     slipstream_error* error);
+
 // Appends one record batch, as a producer sends it. `transactional_id`: for a batch of a transaction; else NULL.
 SLIPSTREAM_RESULT slipstream_replicas_append(slipstream_replicas* replicas, const slipstream_append_request* request,
                                              const void* batch, size_t length, const char* transactional_id,

@@ -84,7 +84,7 @@ struct ReplicasOptions : ReplicasRequests {
 
   struct Counters {
     // Since Open. AppendAll and ReadAll count as one call for each request.
-    uint64_t appends = 0, appended_bytes = 0;  // calls of Append that succeeded, and their batches
+    uint64_t appends = 0, appended_bytes = 0;  // calls of Append and AppendRecord that succeeded, and their batches
     uint64_t failed_appends = 0;
     uint64_t reads = 0, read_bytes = 0, failed_reads = 0;  // likewise, of Read
     uint64_t replication_bytes_in = 0;                     // fetched from leaders

@@ -14,6 +14,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "slipstream/replicas/states.h"
@@ -26,6 +27,22 @@ struct ReplicasRequests : ReplicasStates {
     // Return when all in-sync replicas have the batch. By default these are at least two, and it is on their disks.
     kAll,
     kLeader,  // return when it is in this log; an election may lose it
+  };
+  // Of AppendRecord, which copies the bytes before it returns. The fields from `acks` on are those of AppendRequest.
+  struct RecordRequest {
+    struct Header {
+      std::string_view key;
+      std::optional<std::string_view> value = {};
+    };
+    Partition partition;
+    std::optional<std::string_view> key = {}, value = {};  // any bytes; nullopt: null
+    int64_t timestamp = -1;                                // milliseconds since 1970; -1: now
+    std::vector<Header> headers = {};
+    Acks acks = Acks::kAll;
+    std::chrono::milliseconds timeout{30'000};
+    int32_t leader_epoch = -1;
+    bool flush = false;
+    TopicId topic_id = {};
   };
   struct AppendRequest {
     Partition partition;

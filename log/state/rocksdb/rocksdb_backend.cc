@@ -89,7 +89,7 @@ class RocksDbSnapshot final : public StateSnapshot {
 }  // namespace
 
 RocksDbMemory::RocksDbMemory(size_t cache_bytes, size_t write_buffers_bytes)
-    : cache(rocksdb::NewLRUCache(cache_bytes)),
+    : cache(MakeBlockCache(cache_bytes)),
       write_buffers(std::make_shared<rocksdb::WriteBufferManager>(write_buffers_bytes)) {}
 
 absl::Status RocksDbBackendOptions::Validate() const {

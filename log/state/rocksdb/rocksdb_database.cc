@@ -9,6 +9,7 @@
 #include <rocksdb/table.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstdarg>
 #include <utility>
 #include <vector>
@@ -53,8 +54,11 @@ rocksdb::DBOptions MakeDbOptions(const RocksDbBackendOptions& options) {
 rocksdb::ColumnFamilyOptions MakeColumnOptions(const RocksDbBackendOptions& options) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache =
-      options.shared_memory != nullptr ? options.shared_memory->cache : rocksdb::NewLRUCache(options.block_cache_bytes);
+      options.shared_memory != nullptr ? options.shared_memory->cache : MakeBlockCache(options.block_cache_bytes);
   table.cache_index_and_filter_blocks = true;  // otherwise they use memory outside the cache, without a limit
+  // In pieces, so that a Get reads only a little of them where they do not all fit into the cache.
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
   rocksdb::ColumnFamilyOptions columns;
   columns.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
@@ -83,6 +87,14 @@ absl::Status CopyFile(FileIo& io, const std::filesystem::path& from, const std::
 }
 
 }  // namespace
+
+// A block that is larger than a shard never stays. Stored files may have an index and a filter of megabytes in one
+// piece.
+std::shared_ptr<rocksdb::Cache> MakeBlockCache(size_t bytes) {
+  constexpr size_t kShardBytesMin = 32 << 20;
+  constexpr int kShardBitsMax = 6;
+  return rocksdb::NewLRUCache(bytes, std::min<int>(kShardBitsMax, std::bit_width(bytes / kShardBytesMin / 2)));
+}
 
 absl::Status FromRocksDb(const rocksdb::Status& status, absl::string_view what) {
   if (status.ok()) return absl::OkStatus();

@@ -22,6 +22,8 @@ namespace slipstream {
 // message begins with `what`.
 absl::Status FromRocksDb(const rocksdb::Status& status, absl::string_view what);
 
+std::shared_ptr<rocksdb::Cache> MakeBlockCache(size_t bytes);
+
 // What rocksdb::DB::Open hands to its caller, who owns it. RocksDB 11 has removed the form with a raw pointer.
 using OpenedRocksDb = std::conditional_t<ROCKSDB_MAJOR >= 10, std::unique_ptr<rocksdb::DB>, rocksdb::DB*>;
 inline std::unique_ptr<rocksdb::DB> OwnRocksDb(OpenedRocksDb& opened) {

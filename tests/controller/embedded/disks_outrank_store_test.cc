@@ -27,15 +27,15 @@ class DisksOutrankStoreTest : public ::testing::Test, public ModelMembers {
   const PartitionEntry& entry() const { return cluster->image().partitions.at(orders_); }
   const Leadership& led() const { return entry().leadership; }
   ReplicaLog& LogOf(int32_t id) { return members.at(id).logs.at(orders_); }
-  void Write(int64_t records, const std::vector<int32_t>& ids) {
-    for (const int32_t id : ids) {
+  void Write(int64_t records, const std::vector<int32_t>& brokers) {
+    for (const int32_t id : brokers) {
       ReplicaLog& log = LogOf(id);
       log.epoch_starts.try_emplace(led().leader_epoch, log.end);
       log.high_watermark = log.end = Offset{log.end.value + records};
     }
   }
-  void Kill(const std::vector<int32_t>& ids) {
-    for (const int32_t id : ids) members.at(id).is_connected = false;
+  void Kill(const std::vector<int32_t>& brokers) {
+    for (const int32_t id : brokers) members.at(id).is_connected = false;
     Pass(2 * kSession);
   }
   void Run(const ModelDisk& disk, int32_t id) {

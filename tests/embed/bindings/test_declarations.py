@@ -9,12 +9,14 @@ from tests.embed.bindings.c_headers import HEADERS, ROOT, code_of, functions_in
 CRATE = ROOT / "embed" / "rust"
 # Both call a more general function instead.
 NOT_WRAPPED = {"slipstream_controller_spread_replicas", "slipstream_reader_of_batches", "slipstream_reader_of_event"}
-# Rust frees one event at a time.
-NOT_IN_RUST = NOT_WRAPPED | {"slipstream_events_free"}
+# Rust frees one event at a time, and borrows one record at a time.
+NOT_IN_RUST = NOT_WRAPPED | {"slipstream_events_free", "slipstream_reader_next_records"}
 # Go passes an empty leader's log to the more general elections.
 NOT_IN_GO = NOT_WRAPPED | {"slipstream_controller_elect_most_complete", "slipstream_controller_elect_unclean"}
 # Go's reads are a barrier and a peek, so that they hold no thread. Its Close frees the table.
 NOT_IN_GO |= {"slipstream_table_get", "slipstream_table_scan", "slipstream_table_close"}
+# Go reads many records with each call.
+NOT_IN_GO |= {"slipstream_reader_next"}
 # The crate has these as the last arm of a match.
 MATCHED_BY_DEFAULT = {"SLIPSTREAM_ABOUT_OTHER", "SLIPSTREAM_ERROR", "SLIPSTREAM_FAILED", "SLIPSTREAM_FAILING", "SLIPSTREAM_ROLE_NONE"}
 # Go gets these from the blocking forms.

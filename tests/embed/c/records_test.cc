@@ -1,4 +1,6 @@
 // Batches of the broker's own, and the reader.
+#include <span>
+
 #include "tests/embed/c/c_broker.h"
 
 namespace slipstream::c_test {
@@ -14,6 +16,48 @@ TEST(CRecords, BatchOfAProducerHasTheBytesThatAClientSends) {
   const Owned<slipstream_batches> first(plain), second(stamped);
   EXPECT_EQ(Bytes(stamped->bytes, stamped->bytes + stamped->length),
             InTransaction({plain->bytes, plain->bytes + plain->length}, 7, 3));
+}
+
+TEST(CRecords, EachAppendedRecordHasItsOwnEvent) {
+  const Broker broker;
+  broker.Become(StateOf({1, {1}}));
+  slipstream_append_request requests[3];
+  slipstream_record records[3];
+  for (size_t i = 0; i < 3; ++i) {
+    requests[i] = {.size = sizeof requests[i], .tag = i, .partition = kOrders};
+    records[i] = {.size = sizeof records[i], .value = {&"abc"[i], 1}};
+  }
+  records[2].value.data = nullptr;
+  EXPECT_ERROR(slipstream_replicas_append_records(broker.handle, requests, records, 3, &error),
+               SLIPSTREAM_INVALID_ARGUMENT, "value.data");
+
+  MUST(slipstream_replicas_append_records(broker.handle, requests, records, 2, &error));
+  for (int64_t i = 0; i < 2; ++i) {
+    const auto event = broker.Next(SLIPSTREAM_EVENT_APPENDED);
+    EXPECT_EQ(event->tag, i);
+    EXPECT_EQ(event->appended->offset, i);
+  }
+  EXPECT_EQ(ValuesOf(*broker.Read({})), "ab");
+}
+
+TEST(CRecords, ManyRecordsAreReadAtATime) {
+  std::vector<std::string> values;
+  for (size_t i = 0; i < 1000; ++i)
+    values.push_back(std::string(i == 500 ? 100'000 : i % 200, 'v') + std::to_string(i));
+  const Bytes batch = BatchOf(values);
+  slipstream_reader* reader = nullptr;
+  MUST(slipstream_reader_new_committed(batch.data(), batch.size(), 0, nullptr, 0, &reader, &error));
+  const Owned<slipstream_reader> owned(reader);
+
+  std::vector<std::string> read;
+  int calls = 0;
+  for (const slipstream_records* some = nullptr; calls == 0 || some->count > 0; ++calls) {
+    MUST(slipstream_reader_next_records(reader, &some, &error));
+    for (const slipstream_record* record : std::span(some->items, some->count))
+      read.emplace_back(static_cast<const char*>(record->value.data), record->value.length);
+  }
+  EXPECT_EQ(read, values);
+  EXPECT_LT(calls, 20);
 }
 
 TEST(CRecords, RepeatedBatchOfAProducerIsAppendedOnce) {

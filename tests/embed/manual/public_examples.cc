@@ -32,6 +32,10 @@ void Handle(int64_t offset, std::optional<std::string_view> key, std::optional<s
 
 void ReadOn(int64_t offset);
 
+void AppendRecords(Replicas& replicas, std::string_view key, std::string_view value) {
+#include "append_records.inc"
+}
+
 void ReadRecords(Replicas& replicas, int64_t offset) {
 #include "read_records.inc"
 }

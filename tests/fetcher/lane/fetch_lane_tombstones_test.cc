@@ -64,7 +64,9 @@ class ReturningReplicaTest : public LaneFixture {
     Settle();
   }
   void ServeRecord(int64_t offset) { Serve({{{.partition = kP0, .records = Batch(offset, 1), .high_watermark = 20}}}); }
-  TombstoneState Saved() { return ReadTombstoneState(SystemFileIo(), Log(kP0).directory()).value(); }
+  TombstoneState Saved() {
+    return TombstoneFile().Read(SystemFileIo(), Log(kP0).directory(), TombstoneState().bound).value();
+  }
 
   LeaderWithBound bounded_{leader_};
   EventsOfABroker reported_;

@@ -10,6 +10,7 @@
 #include <stdexcept>
 #include <thread>
 
+#include "session/producer/record_queue.h"
 #include "session/producer/serializers.h"
 #include "tests/session/producer/served_leader.h"
 #include "tests/support/patience.h"
@@ -227,6 +228,39 @@ TEST_F(ProducerTest, BatchesAboveTheTopicsLimitAreSplit) {
   EXPECT_EQ(*SendAlone({.topic = "t", .value = "last"}), 100);
   sent.emplace_back("last");
   EXPECT_EQ(Written("t"), sent);
+}
+
+TEST_F(ProducerTest, GrownBatchesAboveTheTopicsLimitKeepTheOrder) {
+  const std::vector<NewTopic> wanted = {{.name = "t", .settings = {{"max.message.bytes", "1000"}}}};
+  SLIP_CHECK(Await(catalog_->Create(wanted, queue_)).at(0).ok());
+  config_.batch_size = 200;
+  config_.grown_batch_size = 8000;
+  config_.linger = std::chrono::milliseconds(20);
+  Start();
+  std::vector<std::string> sent;
+  for (int i = 0; i < 3000; ++i) {
+    sent.push_back(std::to_string(i));
+    ASSERT_TRUE(producer_->Send({.topic = "t", .value = sent.back()}).ok());
+  }
+  EXPECT_EQ(*SendAlone({.topic = "t", .value = sent.emplace_back("last")}), 3000);
+  EXPECT_EQ(Written("t"), sent);
+}
+
+TEST(RecordQueue, BatchesGrowWhileTheyFillAndShrinkAfterASplit) {
+  BatchMemory memory(1 << 20, 200, [] {});
+  RecordQueue queue({"t", 0}, {});
+  const ProducerRecord record{.topic = "t", .value = std::string(20, 'v')};
+  SendCallback none;
+  for (int i = 0; i < 1000; ++i) {
+    if (queue.Append(record, RecordQueue::BytesMax(record), none)) continue;
+    const size_t bytes = queue.NextBatchBytes(200, 4000);
+    const auto batch = std::make_shared<PendingBatch>(queue, memory, bytes, queue.options(), *memory.Take(bytes, {}));
+    queue.AppendToNew(record, RecordQueue::BytesMax(record), none, batch, [] {});
+  }
+  EXPECT_EQ(queue.NextBatchBytes(200, 4000), 4000U);
+
+  queue.Split(*queue.Take({}).back());
+  EXPECT_LE(queue.NextBatchBytes(200, 4000), 2000U);
 }
 
 // The leader may have the failed record. What follows is written once all the same, in order.

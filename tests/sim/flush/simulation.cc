@@ -10,11 +10,14 @@
 #include "log/dir/directory_io.h"
 #include "log/dir/write_back_pacer.h"
 #include "log/io/blocking_queue.h"
+#include "log/journal/journal.h"
+#include "log/journal/journal_replay.h"
 #include "log/producer_snapshot.h"
 #include "tests/support/batches.h"
 #include "tests/support/interleaving_queue.h"
 #include "tests/support/log_checks.h"
 #include "tests/support/simulated_disk.h"
+#include "tests/support/snapshot_files.h"
 
 namespace slipstream::sim {
 namespace {
@@ -24,6 +27,7 @@ using StoredBatches = std::vector<std::vector<std::byte>>;
 constexpr int kFlushSteps = 80;
 constexpr int kActsBesideFlushMax = 40;  // without a limit, each flush could leave more work to the next one
 constexpr uint64_t kNoCall = uint64_t{1} << 62;
+constexpr const char* kFlushedDir = "/logs";
 constexpr const char* kFlushedLog = "/logs/t-0";
 
 class FlushSimulation {
@@ -66,8 +70,12 @@ class FlushSimulation {
       stored_recovery_point_ = point;
       return absl::OkStatus();
     };
-    const LogOpenOptions open{
-        .recovery_point = stored_recovery_point_, .on_recovery_point = store, .health = health_, .pacer = pacer_};
+    Require("INV-18", ReplayAndBeginJournal());
+    const LogOpenOptions open{.recovery_point = stored_recovery_point_,
+                              .on_recovery_point = store,
+                              .health = health_,
+                              .pacer = pacer_,
+                              .journal = journal_};
     absl::StatusOr<std::unique_ptr<PartitionLog>> log =
         PartitionLog::Open(*files_, kFlushedLog, {"t", 0}, config_, open);
     if (!log.ok()) return Require("INV-18", log.status());
@@ -77,6 +85,26 @@ class FlushSimulation {
     Require("INV-19", CheckKeptBatches());
     Require("INV-18", CheckAgreesWithItsBatches(*disk_, *log_));
     Require("INV-18", CheckProducers(*disk_, *log_, batches_, Offset{0}));
+  }
+
+  absl::Status ReplayAndBeginJournal() {
+    if (!options_.has_journal) return absl::OkStatus();
+    if (!CheckJournalIsReplayed(*disk_, kFlushedDir).ok()) ++outcome_.restores;
+    SLIP_ASSIGN_OR_RETURN(std::optional<StoredJournal> stored, ReadJournal(*disk_, kFlushedDir));
+    if (stored) {
+      SLIP_RETURN_IF_ERROR(ReplayJournal(*disk_, kFlushedDir, *stored, /*threads=*/1));
+      if (!stored->damage.empty()) return absl::DataLossError(stored->damage.front());
+      for (const JournaledRun& run : stored->runs["t-0"])
+        if (!run.misfit.empty()) return absl::InternalError(run.misfit);
+    }
+    SLIP_RETURN_IF_ERROR(RemoveJournal(*disk_, kFlushedDir));
+
+    const JournalOptions options{
+        .layout = {32 << 10, 8 << 10}, .entry_bytes_max = 6000, .syncs_to_begin = 1, .has_thread = false};
+    journal_ = Journal::Create(*files_, kFlushedDir, health_, pacer_, clock_, options);
+    journal_->NoteSyncOfFiles();
+    if (random_.Chance({3, 4})) journal_->Step();
+    return absl::OkStatus();
   }
 
   // The log must be a prefix of what was appended, and reach at least as far as a flush has promised.
@@ -97,6 +125,7 @@ class FlushSimulation {
     ++outcome_.power_cuts;
     disk_->CrashAfter(0);
     log_.reset();
+    journal_.reset();
     const Survives survives = random_.Pick(kSurvives);  // first: compilers differ in the order of arguments
     disk_ = disk_->AfterPowerCut(survives, random_.Next());
     Start();
@@ -123,7 +152,8 @@ class FlushSimulation {
 
   void BeginRound() {
     if (running_++ > 0) ++outcome_.overlaps;
-    asio::co_spawn(flushing_io_, random_.Chance({1, 2}) ? Flush() : Sync(), [this](const std::exception_ptr& thrown) {
+    const bool is_flush = random_.Chance({1, options_.has_journal ? 4U : 2U});
+    asio::co_spawn(flushing_io_, is_flush ? Flush() : Sync(), [this](const std::exception_ptr& thrown) {
       if (thrown) std::rethrow_exception(thrown);
       --running_;
     });
@@ -159,6 +189,7 @@ class FlushSimulation {
 
   void Act() {
     NoteSynced();
+    if (journal_ != nullptr && random_.Chance({1, 15})) return StepJournal();
     switch (random_.Below(running_ > 0 ? 13 : 12)) {
       case 0: return Truncate();
       case 1: return BeginEpoch();
@@ -204,6 +235,11 @@ class FlushSimulation {
     trace_.Tell("epoch ", ++epoch_, " begins");
     if (running_ > 0) ++outcome_.epochs;
     Append();
+  }
+
+  void StepJournal() {
+    trace_.Tell("the journal works");
+    journal_->Step();
   }
 
   void StepPacer() {
@@ -259,6 +295,7 @@ class FlushSimulation {
   std::shared_ptr<DirectoryHealth> health_;
   std::unique_ptr<DirectoryIo> files_;
   std::shared_ptr<WriteBackPacer> pacer_;
+  std::shared_ptr<Journal> journal_;  // may be nullptr
   std::unique_ptr<PartitionLog> log_;
 };
 
@@ -271,13 +308,14 @@ FlushOptions FlushOptions::Draw(uint64_t seed) {
   options.flush_bytes_max = random.Chance({1, 2}) ? 1 : random.Between(2000, 20'000);
   options.act_at_pause = {static_cast<uint32_t>(random.Between(1, 5)), 10};
   if (random.Chance({1, 2})) options.piece_fails = {1, static_cast<uint32_t>(random.Between(2, 10))};
+  options.has_journal = random.Chance({1, 2});
   return options;
 }
 
 std::string FlushOptions::ToString() const {
   return absl::StrCat("segment bytes ", segment_bytes, ", bytes for a snapshot ", flush_bytes_max, ", acts at a pause ",
                       act_at_pause.part, "/", act_at_pause.of, ", failing pieces ", piece_fails.part, "/",
-                      piece_fails.of);
+                      piece_fails.of, has_journal ? ", a journal" : "");
 }
 
 void FlushOutcome::Add(const FlushOutcome& other) {
@@ -286,6 +324,7 @@ void FlushOutcome::Add(const FlushOutcome& other) {
   overlaps += other.overlaps;
   power_cuts += other.power_cuts;
   failed_pieces += other.failed_pieces;
+  restores += other.restores;
   rolls += other.rolls;
   truncations += other.truncations;
   epochs += other.epochs;
@@ -295,7 +334,8 @@ void FlushOutcome::Add(const FlushOutcome& other) {
 std::string FlushOutcome::ToString() const {
   return absl::StrCat(flushes, " flushes and ", syncs, " syncs, beside ", overlaps, " others, ", rolls, " rolls, ",
                       truncations, " truncations and ", epochs, " new epochs; ", failed_pieces, " failed pieces, ",
-                      power_cuts, " power cuts, hash ", absl::Hex(hash, absl::kZeroPad16));
+                      power_cuts, " power cuts, ", restores, " replays that restored records, hash ",
+                      absl::Hex(hash, absl::kZeroPad16));
 }
 
 FlushOutcome SimulateFlushes(uint64_t seed, const FlushOptions& options, bool echo) {

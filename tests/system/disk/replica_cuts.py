@@ -147,20 +147,30 @@ class ReplicaCutsTestCase(DiskTestCase):
                 disk.cut_power()
 
         self.write_until(cut_power)
-        for broker, disk in self.disks.items():
+        for disk in self.disks.values():
             disk.power_on()
+        self.check_files_after_cut()
+
+    def check_files_after_cut(self):
+        """These disks have too little room for a journal."""
+        self.assert_logs_have_acknowledged()
+
+    def assert_logs_have_acknowledged(self):
+        for broker in BROKERS:
             for partition in PARTITIONS:
                 self.assert_files_have_acknowledged(self.log_dir(broker) / f"t-{partition}", partition)
 
     def acknowledged(self, partition: int) -> list[tuple[int, Write]]:
         return [each for producer in self.producers if producer.partition == partition for each in producer.acknowledged]
 
-    def assert_files_have_acknowledged(self, directory, partition):
+    def lacking_in_files(self, directory, partition) -> list[int]:
         segments = [path.read_bytes() for path in directory.glob("*.log")]
         stored = {offset: log[at + MAGIC_AT:at + size] for log in segments for at, offset, size in batches(log)}
-        lost = sorted(offset for offset, write in self.acknowledged(partition) if stored.get(offset) != write.batch[MAGIC_AT:])
-        self.assertEqual(lost, [], f"acknowledged offsets that {directory} lacks")
-        self.assertGreater(len(segments), 1, "the log has not rolled")
+        return sorted(offset for offset, write in self.acknowledged(partition) if stored.get(offset) != write.batch[MAGIC_AT:])
+
+    def assert_files_have_acknowledged(self, directory, partition):
+        self.assertEqual(self.lacking_in_files(directory, partition), [], f"acknowledged offsets that {directory} lacks")
+        self.assertGreater(len(list(directory.glob("*.log"))), 1, "the log has not rolled")
 
     def assert_serves_acknowledged(self, find_leader):
         """Each acknowledged record is at its offset, and no record is there twice."""

@@ -6,6 +6,7 @@ from tests.support.program_runs import wait_until
 from tests.system.disk.replica_cuts import BROKERS, SETTINGS, ReplicaCutsTestCase
 
 SPARE_BYTES = 1 << 20
+FREE_BYTES = 220 << 20  # too few for a journal; journal_cuts.py has both
 FILLED_BYTES_MAX = 400_000  # XFS allocates ahead by itself, but less than a spare for a file of this size
 
 
@@ -19,6 +20,11 @@ class ReservedRoomTestCase(ReplicaCutsTestCase):
 
     disk_megabytes, value_bytes, settings = 320, 4000, SETTINGS | {"segment.bytes": 1_100_000}
     awaits_spare = True
+
+    def new_disk(self, *arguments, **options):
+        disk = super().new_disk(*arguments, **options)
+        disk.fill(leave=FREE_BYTES)
+        return disk
 
     def logs_with_unused_room(self) -> list[Path]:
         return [folder for broker in BROKERS for folder in self.log_dir(broker).glob("t-*") if has_unused_room(folder)]

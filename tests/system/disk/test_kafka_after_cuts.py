@@ -3,6 +3,7 @@
 import shutil
 
 from tests.system.disk.harness import CLEAN_MARK
+from tests.system.disk.journal_cuts import JOURNAL, JournalCutsTestCase
 from tests.system.disk.replica_cuts import PARTITIONS, ReplicaCutsTestCase
 from tests.system.disk.reserved_room import ReservedRoomTestCase
 from tests.system.kafka.broker_files import replace_partitions
@@ -12,6 +13,9 @@ NAMES = [f"t-{partition}" for partition in PARTITIONS]
 
 
 class KafkaAfterCutsTest(ReplicaCutsTestCase):
+    def before_kafka_takes_over(self, kafka):
+        """Kafka is stopped."""
+
     def test_kafka_serves_all_acknowledged_records(self):
         self.write_and_cut_power()
         self.start_brokers()  # in new leader epochs
@@ -23,12 +27,13 @@ class KafkaAfterCutsTest(ReplicaCutsTestCase):
         kafka.driver.create_topic("t", [[1]] * len(PARTITIONS))
         kafka.driver.end_offsets("t")  # it has created the logs then
         kafka.stop_broker(1)
+        self.before_kafka_takes_over(kafka)
 
         ours, theirs = self.log_dir(2), kafka.data_dir(1)
         for name in NAMES:
             shutil.copy(theirs / name / "partition.metadata", ours / name)  # the topic id of its cluster
         replace_partitions(theirs, ours, NAMES)
-        (theirs / CLEAN_MARK).unlink()
+        (theirs / CLEAN_MARK).unlink(missing_ok=True)
 
         kafka.start_broker(1)
         kafka.driver.wait_for_leaders("t", [1] * len(PARTITIONS))
@@ -38,3 +43,15 @@ class KafkaAfterCutsTest(ReplicaCutsTestCase):
 
 class KafkaAfterReservedRoomTest(KafkaAfterCutsTest, ReservedRoomTestCase):
     """The same with reserved blocks after the end of a segment."""
+
+
+class KafkaAfterJournalTest(KafkaAfterCutsTest, JournalCutsTestCase):
+    # LOG-230
+    def before_kafka_takes_over(self, kafka):
+        shutil.copytree(self.log_dir(2) / JOURNAL, kafka.data_dir(1) / JOURNAL)
+        with self.assertRaisesRegex(RuntimeError, "ended while starting"):
+            kafka.start_broker(1)
+        self.assertRegex((kafka.directory / "1.log").read_text(), f"Found directory .*{JOURNAL}")
+
+        shutil.rmtree(kafka.data_dir(1) / JOURNAL)
+        self.replay()

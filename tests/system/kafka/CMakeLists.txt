@@ -29,23 +29,24 @@ endfunction()
 
 # Plain scripts/test runs a test for each main command.
 slipstream_python_test(kafka_quick 75 MODULES test_quick.BackupTest test_quick.FollowTest test_quick.JoinTest
-  LABELS kafka ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.4.0)
+  LABELS kafka)
 slipstream_python_test(kafka_quick_mirrors 85 MODULES test_quick.LinkTest test_quick.MirrorTest
-  LABELS kafka ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.4.0)
+  LABELS kafka)
 # This class needs no JVM. The module's other classes belong to scripts/test --long replicas.
 slipstream_python_test(equal_replicas 15 MODULES test_equal_replicas.LeadTest)
 list(REMOVE_ITEM modules_left test_quick test_equal_replicas)
 
 # Our own brokers with Kafka's clients. Here and below, a test has the newest Kafka where the version may matter most.
-slipstream_kafka_test(cluster long 4.1.0 120 SAMPLE 50
+slipstream_kafka_test(cluster long 4.4.0 120 SAMPLE 50
   test_cluster.ClusterThroughKillsTest)
-slipstream_kafka_test(cluster_clients long 4.1.0 80)
-slipstream_kafka_test(cluster_topics all 4.1.0 5)
-slipstream_kafka_test(clients long 4.1.0 60 SAMPLE 15
+slipstream_kafka_test(cluster_clients long 4.4.0 80)
+slipstream_kafka_test(cluster_topics all 4.4.0 5)
+slipstream_kafka_test(clients long 4.4.0 60 SAMPLE 15
   test_clients.ClientsTest.test_confluent_kafka
   test_clients.ClientsTest.test_kafka_python)
 slipstream_kafka_test(go_broker long 4.4.0 130 SAMPLE 30
-  test_go_broker.GoBrokerTest.test_all_are_killed_and_the_first_returns_empty)
+  test_go_broker.GoBrokerTest.test_all_are_killed_and_the_first_returns_empty
+  test_go_broker.GoBrokerTest.test_directories_with_a_cluster_json_are_upgraded)
 slipstream_kafka_test(go_broker_etcd long 4.4.0 150 SAMPLE 40
   test_go_broker_etcd.EtcdTest.test_nothing_is_lost_when_leaders_die_with_the_controller)
 slipstream_keep_apart(kafka_cluster kafka_cluster_sample kafka_cluster_clients)
@@ -54,19 +55,19 @@ slipstream_keep_apart(kafka_cluster kafka_cluster_sample kafka_cluster_clients)
 slipstream_kafka_test(run_loop all 4.4.0 40)
 
 # follow, consume and produce.
-slipstream_kafka_test(copies long 4.1.0 300
+slipstream_kafka_test(copies long 4.4.0 300
   MODULES test_compaction test_consume test_gap test_lead test_quota test_trouble test_write_modes
   SAMPLE 65
   test_compaction
   test_consume.ConsumeTest.test_prints_what_the_console_consumer_prints
   test_gap.GapTest
   test_lead.LeadTest.test_java_consumer_reads_the_same)
-slipstream_kafka_test(elections long 4.1.0 300
+slipstream_kafka_test(elections long 4.4.0 300
   MODULES test_leader_changes test_log_dir_moves
   SAMPLE 85
   test_leader_changes.LeaderChangesTest.test_unclean_election_to_a_log_that_grew_longer
   test_log_dir_moves.LogDirMovesTest.test_killed_at_random_moments_of_its_moves)
-slipstream_kafka_test(bad_input long 4.1.0 60 SAMPLE 25
+slipstream_kafka_test(bad_input long 4.4.0 60 SAMPLE 25
   test_bad_input.BadInputTest.test_directory_of_somebody_else_stays_as_it_is
   test_bad_input.BadInputTest.test_stream_cut_or_garbled_midway)
 slipstream_kafka_test(produce long 4.4.0 70 SAMPLE 35
@@ -77,10 +78,10 @@ slipstream_kafka_test(produce long 4.4.0 70 SAMPLE 35
 slipstream_kafka_test(hand_over long 4.4.0 150 SAMPLE 50
   test_hand_over.HandOverTest.test_a_broker_with_a_lost_disk_starts_from_a_copy)
 slipstream_kafka_test(boot long 4.4.0 70)
-slipstream_kafka_test(foreign_log_dir long 4.1.0 100)
+slipstream_kafka_test(foreign_log_dir long 4.4.0 100)
 
 # join.
-slipstream_kafka_test(join long 4.1.0 320 SAMPLE 80
+slipstream_kafka_test(join long 4.4.0 320 SAMPLE 80
   test_join.JoinTest.test_is_in_the_isr_and_leaves_it
   test_join.JoinTest.test_takes_the_place_of_a_kafka_broker_and_gives_it_back
   test_join.LostLogDirTest.test_other_replica_stopped_before)
@@ -96,10 +97,10 @@ list(REMOVE_ITEM modules_left test_join_mishaps)
 slipstream_kafka_test(same_responses long 4.4.0 300 SAMPLE 60
   test_same_responses.SameResponsesTest.test_a_member)
 slipstream_kafka_test(older_same_responses long 4.1.0 300 MODULES test_same_responses)
-slipstream_kafka_test(join_limits long 4.1.0 60)
+slipstream_kafka_test(join_limits long 4.4.0 60)
 slipstream_kafka_test(join_rules long 4.4.0 70 SAMPLE 20
   test_join_rules.JoinRulesTest.test_records_are_checked_and_stored_alike)
-slipstream_kafka_test(topic_settings long 4.1.0 60 SAMPLE 30
+slipstream_kafka_test(topic_settings long 4.4.0 60 SAMPLE 30
   test_topic_settings.TopicSettingsTest.test_join_keeps_what_kafka_keeps)
 slipstream_kafka_test(like_kafka long 4.4.0 280
   MODULES test_like_kafka.MembershipTest test_like_kafka.MissingDiskTest test_like_kafka.ControllerTest
@@ -121,7 +122,7 @@ slipstream_kafka_test(mirror_kills long 4.4.0 90)
 slipstream_kafka_test(mirror_maker_files long 4.4.0 100)
 
 # Links and promote.
-slipstream_kafka_test(link long 4.1.0 260
+slipstream_kafka_test(link long 4.4.0 260
   MODULES test_quick.LinkTest test_link
   SAMPLE 65
   test_link.LinkTest.test_copies_every_byte_and_offset
@@ -135,8 +136,8 @@ slipstream_kafka_test(link_topics long 4.4.0 190
   test_link_topics.PromoteByTopicTest.test_promote_refuses_what_the_audit_does_not_prove)
 slipstream_kafka_test(link_departure long 4.4.0 450)
 slipstream_kafka_test(link_producers all 4.4.0 70)
-slipstream_kafka_test(link_far long 4.1.0 60)
-slipstream_kafka_test(link_first_mistakes long 4.1.0 60)
+slipstream_kafka_test(link_far long 4.4.0 60)
+slipstream_kafka_test(link_first_mistakes long 4.4.0 60)
 slipstream_kafka_test(controller_model long 4.1.0 30)
 
 # backup and restore.
@@ -153,32 +154,32 @@ slipstream_kafka_test(restore_append long 4.4.0 70)
 # Several commands together.
 slipstream_kafka_test(moves long 4.4.0 200)
 slipstream_kafka_test(healthy_reports long 4.4.0 120)
-slipstream_kafka_test(kfake long 4.1.0 60)
+slipstream_kafka_test(kfake long 4.4.0 60)
 slipstream_kafka_test(killed_brokers long 4.4.0 60)
 slipstream_keep_apart(kafka_killed_brokers)
 
 # Tiered storage.
-slipstream_kafka_test(tiered_source long 4.1.0 100 SAMPLE 45
+slipstream_kafka_test(tiered_source long 4.4.0 100 SAMPLE 45
   test_tiered_source.TieredSourceTest.test_a_failing_store_is_tried_again)
-slipstream_kafka_test(tiered long 4.1.0 100 SAMPLE 50
+slipstream_kafka_test(tiered long 4.4.0 100 SAMPLE 50
   test_tiered.TieredTest.test_a_new_replica_goes_on_behind_remote_storage)
-slipstream_kafka_test(join_tiered long 4.1.0 80)
+slipstream_kafka_test(join_tiered long 4.4.0 80)
 
 # Authentication and permissions.
-slipstream_kafka_test(logins long 4.1.0 150 SAMPLE 30
+slipstream_kafka_test(logins long 4.4.0 150 SAMPLE 30
   test_logins.LoginsTest.test_every_command_logs_in)
-slipstream_kafka_test(join_security long 4.1.0 70 SAMPLE 25
+slipstream_kafka_test(join_security long 4.4.0 70 SAMPLE 25
   test_join_security.JoinWithAclsTest)
-slipstream_kafka_test(msk_login long 4.1.0 60 SAMPLE 20
+slipstream_kafka_test(msk_login long 4.4.0 60 SAMPLE 20
   test_msk_login.MskLoginTest.test_both_forms_are_those_of_aws)
-slipstream_kafka_test(doctor long 4.1.0 60 SAMPLE 15
+slipstream_kafka_test(doctor long 4.4.0 60 SAMPLE 15
   test_doctor.DoctorTest.test_kafka_as_the_source_of_a_plan
   test_doctor.DoctorTest.test_rights)
 
 # Each other file is an entry of its own in scripts/test --all. Its cost is a guess.
 foreach(module ${modules_left})
   string(REGEX REPLACE "^test_" "" name ${module})
-  slipstream_kafka_test(${name} all 4.1.0 60)
+  slipstream_kafka_test(${name} all 4.4.0 60)
 endforeach()
 
 # Some tests run with other versions too.

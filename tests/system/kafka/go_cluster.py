@@ -52,9 +52,9 @@ class GoCluster:
     def _start_controllers(self):
         self.start_controller()
 
-    def start_controller(self):
+    def start_controller(self, until="listening on"):
         self.runs[0] = self._start("-listen", self.address(0), "-rpc", self._rpc, "-dir", self.dir(0), command=self._programs / "controller")
-        self.runs[0].wait_for_output("listening on")
+        self.runs[0].wait_for_output(until)
 
     def start_broker(self, broker):
         """Returns when the controller has registered the new process."""
@@ -62,9 +62,12 @@ class GoCluster:
             return self.runs[0].output.count(f"broker {broker} is alive")
 
         before = registrations()
-        self.runs[broker] = self._start("-id", broker, "-listen", self.address(broker), "-replication", self._at(4 + broker),
-                                        "-controller", self._rpc, "-dir", self.dir(broker), command=self._programs / "broker")
+        self.launch_broker(broker)
         wait_until(lambda: registrations() > before, lambda: f"the registration of {self.runs[broker]}")
+
+    def launch_broker(self, broker, *flags):
+        self.runs[broker] = self._start("-id", broker, "-listen", self.address(broker), "-replication", self._at(4 + broker),
+                                        "-controller", self._rpc, "-dir", self.dir(broker), *flags, command=self._programs / "broker")
 
     def empty_disk(self, broker):
         shutil.rmtree(self.dir(broker))

@@ -2,7 +2,7 @@
 
 LeadTest needs no JVM, and is a plain test. `scripts/test --long replicas` runs the others. To see only what Kafka does:
 
-    SLIPSTREAM_KAFKA_VERSION=4.4.0 python3 -m unittest -v tests.system.kafka.test_equal_replicas.KafkaTest
+    python3 -m unittest -v tests.system.kafka.test_equal_replicas.KafkaTest
 """
 
 import time

@@ -1,5 +1,6 @@
 """The broker in examples/go-broker, on the C interface: Kafka's clients lose nothing while its leaders fail."""
 
+import json
 import signal
 import time
 
@@ -86,6 +87,29 @@ class GoBrokerTest(ClientsTestCase):
                 self.let_a_leader_fail(fault, variant)
         self.assert_all_is_read_once_and_in_order()
         self.assert_replicas_are_equal()
+
+    def test_directories_with_a_cluster_json_are_upgraded(self):
+        """Such a cluster had a random id, and its brokers no Member."""
+        old_id = "Q7ZKXWN3B5TMJ2YHVD6CLRAE4F"
+        self.assertEqual(self.ledger.writable(TOPIC, SECONDS), 3)
+        self.cluster.close()
+        for piece in self.cluster.dir(0).glob("piece-*"):
+            piece.unlink()
+        brokers = {str(broker): {"Incarnation": "", "Epoch": broker, "Alive": True} for broker in BROKERS}
+        (self.cluster.dir(0) / "cluster.json").write_text(json.dumps({"ClusterID": old_id, "Version": 9, "Brokers": brokers}))
+        for broker in BROKERS:
+            (self.cluster.dir(broker) / "slipstream-cluster-seen").unlink()
+            identity = self.cluster.dir(broker) / "meta.properties"
+            identity.write_text(identity.read_text().replace("go-broker", old_id))
+
+        self.cluster.start_controller(until=f"-upgrade {old_id}")
+        for broker in BROKERS:
+            self.cluster.launch_broker(broker, "-upgrade", old_id)
+        self.cluster.runs[0].wait_for_output("listening on")
+        self.ledger.wait_for_full_isr(TOPIC)
+        self.assertEqual(self.ledger.writable(TOPIC, SECONDS), 3)
+        self.assertFalse(self.ledger.lost())
+        self.assertFalse((self.cluster.dir(0) / "cluster.json").exists())
 
     def let_a_leader_fail(self, fault, variant):
         """Takes eleven rounds. The fault comes in the first, while both clients have records or markers under way."""

@@ -45,7 +45,7 @@ class JoinConsumersTest(JoinTestCase):
         self.assertEqual(self.read("near", 260), 260)
 
     def test_share_groups_read_what_kafka_leads(self):
-        if os.environ.get("SLIPSTREAM_KAFKA_VERSION") != "4.4.0":
+        if os.environ.get("SLIPSTREAM_KAFKA_VERSION", "4.4.0") != "4.4.0":
             self.skipTest("share groups need Kafka 4.2 or newer")
         member = self.join(self.config("shared", broker_rack="two"), "--mode", "member")
         self.driver.create_topic("shared", [[1], [OURS]], min_insync_replicas=1)

@@ -31,7 +31,7 @@ class LeaderTransfersTest : public ::testing::Test {
     record.fenced = false;
     if (is_standby) record.features = {{kStandbyFeature, 0, 1}};
     image_.Apply(std::move(record));
-    if (!is_standby) facts_.brokers[BrokerId{id}].is_kafka = BrokerId{id} != kThis;
+    if (!is_standby && BrokerId{id} != kThis) facts_.brokers[BrokerId{id}];
   }
   std::vector<BrokerId> Reassigned() {
     const LeaderTransfers transfers = member_.Plan(image_);
@@ -184,31 +184,25 @@ TEST_F(LeaderTransfersTest, AStandbyHandsBackAndKeepsTheOrderOfTheOthers) {
   }
 }
 
-// Broker 4 is marked as Slipstream. Broker 5 is an older `join`, which has no mark.
+// Broker 4 is marked as Slipstream.
 class SeveralJoinsTest : public LeaderTransfersTest {
  protected:
-  static constexpr BrokerId kKafka{1}, kMarked{4}, kOlder{5};
+  static constexpr BrokerId kKafka{1}, kMarked{4};
 
-  SeveralJoinsTest() {
-    AddBroker(kMarked.value, /*is_standby=*/true);
-    AddBroker(kOlder.value);
-    facts_.brokers[kOlder].is_kafka = false;
-  }
+  SeveralJoinsTest() { AddBroker(kMarked.value, /*is_standby=*/true); }
 };
 
 TEST_F(SeveralJoinsTest, NoneMovesBehindAnother) {
-  for (const BrokerId other : {kMarked, kOlder}) {
-    AddPartition(kOffsets, 0, {kKafka, kThis, other}, {kKafka, kThis, other}, kThis);
-    EXPECT_THAT(Reassigned(), IsEmpty());
-    EXPECT_THAT(*member_.Plan(image_).elect.topic_partitions, SizeIs(1));
+  AddPartition(kOffsets, 0, {kKafka, kThis, kMarked}, {kKafka, kThis, kMarked}, kThis);
+  EXPECT_THAT(Reassigned(), IsEmpty());
+  EXPECT_THAT(*member_.Plan(image_).elect.topic_partitions, SizeIs(1));
 
-    AddPartition(kOffsets, 0, {kThis, other, kKafka}, {kKafka, kThis, other}, kThis);
-    EXPECT_THAT(Reassigned(), ElementsAre(kKafka, kThis, other));
-  }
+  AddPartition(kOffsets, 0, {kThis, kMarked, kKafka}, {kKafka, kThis, kMarked}, kThis);
+  EXPECT_THAT(Reassigned(), ElementsAre(kKafka, kThis, kMarked));
 }
 
 TEST_F(SeveralJoinsTest, OnlyTheOneThatLeadsReorders) {
-  AddPartition(kOffsets, 0, {kThis, kKafka, kOlder}, {kThis, kOlder}, kOlder);
+  AddPartition(kOffsets, 0, {kThis, kKafka, kMarked}, {kThis, kMarked}, kMarked);
   EXPECT_TRUE(member_.Plan(image_).empty());
 }
 
@@ -244,11 +238,13 @@ TEST_F(SeveralJoinsTest, AKafkaBrokerThatStaysDownGetsASuccessor) {
 }
 
 TEST_F(SeveralJoinsTest, ALiveBrokerIsAskedFirst) {
-  facts_.brokers.erase(kOlder);
-  AddPartition(kOffsets, 0, {kThis, kOlder}, {kThis, kOlder}, kThis);
+  constexpr BrokerId kUnasked{5};
+  AddBroker(kUnasked.value);
+  facts_.brokers.erase(kUnasked);
+  AddPartition(kOffsets, 0, {kThis, kUnasked}, {kThis, kUnasked}, kThis);
   EXPECT_TRUE(member_.Plan(image_).empty());
 
-  AddPartition(kOffsets, 0, {kKafka, kThis, kOlder}, {kKafka, kThis, kOlder}, kThis);
+  AddPartition(kOffsets, 0, {kKafka, kThis, kUnasked}, {kKafka, kThis, kUnasked}, kThis);
   EXPECT_FALSE(member_.Plan(image_).empty()) << "groups need a coordinator";
 }
 

@@ -23,6 +23,7 @@ namespace {
 
 constexpr char kProducerFlag[] = "--producer-property";
 constexpr std::chrono::hours kDeliveryTimeoutOfLogDir{24};
+constexpr int32_t kGrownBatchBytes = 256 << 10;
 constexpr char kCompressionFlag[] = "--compression-codec", kCompressionWithoutValue[] = "gzip";
 
 void AddDeliveryProperties(PropertyTable& table, ProducerConfig& config) {
@@ -75,7 +76,10 @@ void AddDeliveryProperties(PropertyTable& table, ProducerConfig& config) {
 }
 
 void AddBatchProperties(PropertyTable& table, ProducerConfig& config) {
-  table.AddBytes(bounded::kBatchSize, "maximum size of a batch before compression", config.batch_size)
+  table
+      .AddBytes(bounded::kBatchSize,
+                "maximum size of a batch before compression; unless it is set, full batches grow to 256 KiB",
+                config.batch_size)
       .Flag("--batch-size")
       .Flag("--max-partition-memory-bytes");
   table.AddDuration(bounded::kLingerMs, "how long a batch waits for more records", config.linger).Flag("--timeout");
@@ -178,6 +182,7 @@ absl::Status ReadProducer(const ProduceFlags& flags, ProduceSettings& settings) 
   SLIP_ASSIGN_OR_RETURN(settings.producer.bootstrap, ReadBootstrapServers(flags.bootstrap_server, servers, table,
                                                                           settings.producer.client.security));
   settings.notice = table.Warnings();
+  if (table.PlaceOf(bounded::kBatchSize.name).empty()) settings.producer.grown_batch_size = kGrownBatchBytes;
   if (table.PlaceOf(bounded::kDeliveryTimeoutMs.name).empty()) {
     // A log dir is read faster than a distant cluster takes it, so its records wait long in buffer.memory.
     if (!flags.from_log_dir.empty()) settings.producer.delivery_timeout = kDeliveryTimeoutOfLogDir;

@@ -10,6 +10,7 @@
 #include "log/base/status.h"
 #include "log/base/topic_partition.h"
 #include "log/base/wording.h"
+#include "log/journal/journal_replay.h"
 #include "tools/cli/dump/dump_files.h"
 
 namespace slipstream {
@@ -96,6 +97,14 @@ absl::StatusOr<Offset> SegmentBaseOffset(const std::filesystem::path& path) {
 absl::Status DumpPath(FileIo& io, const std::filesystem::path& path, const DumpOptions& options, std::ostream& out) {
   DumpReport report(out);
   SLIP_RETURN_IF_ERROR(DumpAll(io, path, options, report));
+
+  // The path is a log dir, a partition in it, or a file of that.
+  std::error_code unknown;
+  std::filesystem::path log_dir = std::filesystem::weakly_canonical(path, unknown);
+  for (int level = 0; level < 3; ++level, log_dir = log_dir.parent_path())
+    if (const absl::Status replayed = CheckJournalIsReplayed(io, log_dir); !replayed.ok())
+      report.Problem(kJournalFolder, replayed.message());
+
   if (report.problems() > 0)
     return absl::DataLossError(
         absl::StrCat(path.native(), ": ", Counted(report.problems(), "problem", "problems"), " found"));

@@ -50,11 +50,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::Borrow
   for (const Endpoint& broker : std::vector<Endpoint>(brokers_)) {
     const std::shared_ptr<Connection> connection = Connection::Create(tasks_.io().get_executor(), broker, client_);
     last = co_await connection->Open();
-    if (!last.ok()) continue;
-    // See KindOf. A `join` of an earlier release would pass the request on too, maybe back to this broker.
-    if (connection->VersionFor(ApiKey::kAlterReplicaLogDirs, 0, 2).ok()) co_return connection;
-    connection->Close();
-    last = absl::UnavailableError("no other Kafka broker is alive");
+    if (last.ok()) co_return connection;
   }
   co_return last;
 }

@@ -78,7 +78,7 @@ ApiVersion VersionsOnRoute(const RelayedApi& api, const KafkaFacts& facts, bool 
   std::vector<const std::vector<ApiVersion>*> nodes;
   if (api.route == kToController && facts.controller) nodes.push_back(&facts.controller->api_keys);
   for (const auto& [id, broker] : facts.brokers)
-    if (api.route != kToController && broker.is_kafka) nodes.push_back(&broker.apis);
+    if (api.route != kToController) nodes.push_back(&broker.apis);
   if (nodes.empty()) return api.versions;
 
   const ApiKey key = api.versions.api_key;

@@ -23,7 +23,6 @@ struct AutoCreation {
 // The last response of a broker that is not marked as Slipstream.
 struct SurveyedBroker {
   int64_t epoch = 0;  // of the registration that has responded
-  bool is_kafka = true;
   std::vector<ApiVersion> apis = {};
   std::optional<TopicSettings> topic_defaults = {};  // nullopt: it has refused the request, or was not asked
   TopicSettings dynamic_defaults = {};  // those that are set for this broker alone, and so override those for all
@@ -38,17 +37,12 @@ struct KafkaFacts {
 
 enum class BrokerKind { kKafka, kSlipstream, kUnknown };
 
-// A `join` of an earlier release may have no mark. So a broker is Kafka's only if it also offers AlterReplicaLogDirs,
-// which those releases lack.
 inline BrokerKind KindOf(BrokerId id, const ClusterImage& image, const KafkaFacts& facts) {
   const auto registered = image.brokers().find(id);
   if (registered == image.brokers().end()) return BrokerKind::kUnknown;
   const bool is_passive = registered->second.listeners.empty();
   if (registered->second.is_marked || is_passive) return BrokerKind::kSlipstream;
-
-  const auto surveyed = facts.brokers.find(id);
-  if (surveyed == facts.brokers.end()) return BrokerKind::kUnknown;
-  return surveyed->second.is_kafka ? BrokerKind::kKafka : BrokerKind::kSlipstream;
+  return facts.brokers.contains(id) ? BrokerKind::kKafka : BrokerKind::kUnknown;
 }
 
 }  // namespace slipstream

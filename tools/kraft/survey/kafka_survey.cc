@@ -29,8 +29,7 @@ asio::awaitable<absl::Status> Survey(Connection& connection, BrokerId id, bool n
   ApiVersionsResponse versions;
   SLIP_CO_RETURN_IF_ERROR(co_await AskVersions(connection, versions));
   broker.apis = std::move(versions.api_keys);
-  broker.is_kafka = connection.VersionFor(ApiKey::kAlterReplicaLogDirs, 0, 2).ok();  // see KindOf
-  if (!broker.is_kafka || !needs_defaults) co_return absl::OkStatus();
+  if (!needs_defaults) co_return absl::OkStatus();
 
   const DescribeConfigsRequest request = RequestForTopicDefaults(id);
   DescribeConfigsResponse response;

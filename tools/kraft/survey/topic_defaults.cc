@@ -204,7 +204,7 @@ std::set<std::string> AdoptedDefaults::Differences(const ClusterImage& image, co
     const bool is_dynamic = dynamic.contains(name), is_adopted = !is_dynamic && settings_.contains(name);
     const std::string used = Normalized(name, (is_dynamic ? dynamic : is_adopted ? settings_ : own).at(name));
     const auto differs = [&](const auto& broker) {
-      return broker.second.is_kafka && DefaultInUse(name, broker.second, image.rules()).value_or(used) != used;
+      return DefaultInUse(name, broker.second, image.rules()).value_or(used) != used;
     };
 
     if (const auto other = std::ranges::find_if(facts.brokers, differs); other != facts.brokers.end()) {

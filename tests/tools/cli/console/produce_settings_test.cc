@@ -28,6 +28,7 @@ TEST(ProduceSettings, FlagsOfTheConsoleProducerWork) {
       {"--batch-size", "1000", "--compression-codec", "zstd", "--request-required-acks", "1", "--timeout", "7",
        "--property", "key.separator= ", "--property", "parse.key=true", "--producer-property", "client.id=me"});
   EXPECT_EQ(settings.producer.batch_size, 1000);
+  EXPECT_EQ(settings.producer.grown_batch_size, 0);
   EXPECT_EQ(settings.producer.compression, Compression::kZstd);
   EXPECT_EQ(settings.producer.acks, 1);
   EXPECT_FALSE(settings.producer.idempotent());

@@ -29,7 +29,6 @@ TEST(RelayedApis, BrokersGetUnknownVersionsOnlyWithoutAnAuthorizer) {
   KafkaFacts facts;
   facts.brokers[BrokerId{1}].apis = {{kApi, 0, 9}};
   facts.brokers[BrokerId{2}].apis = {{kApi, 0, 8}};
-  facts.brokers[BrokerId{3}].is_kafka = false;
   EXPECT_THAT(OfferedFor(kApi, facts), ElementsAre(ApiVersion{kApi, 0, 8}));
   EXPECT_THAT(OfferedFor(kApi, facts, /*has_authorizer=*/true), ElementsAre(ApiVersion{kApi, 0, 1}));
 }

@@ -181,8 +181,6 @@ TEST_F(AdoptedDefaultsTest, BrokersWithDifferentPoliciesLeaveNone) {
 
 TEST_F(AdoptedDefaultsTest, WithoutKafkasBrokersTheFileDecides) {
   Register(1, {{kSlipstreamFeature, 0, 1}});
-  Register(2);
-  facts_.brokers[BrokerId{2}].is_kafka = false;
   EXPECT_FALSE(Update());
   EXPECT_FALSE(Keeps({}));
   EXPECT_THAT(notices_, IsEmpty());

@@ -1,0 +1,38 @@
+// Simulates the logs of two log dirs, which share their journals. After each step a copy of the disk loses power and is
+// started; now and then the process dies within a step or a start, and goes on from what is left.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/sim/random.h"
+#include "tests/sim/trace.h"
+
+namespace slipstream::sim {
+
+struct JournalSimOptions {
+  int32_t segment_bytes = 0;
+  uint64_t ring_bytes = 0;
+  Ratio journal_works;  // after a step; if it lags, its ring is full
+
+  static JournalSimOptions Draw(uint64_t seed);
+  std::string ToString() const;
+};
+
+struct JournalSimOutcome {
+  std::optional<Violation> violation;
+  std::vector<std::string> last_events;
+  uint64_t power_cuts = 0;
+  std::map<std::string, uint64_t> restores;  // cuts that left records only in a journal, by what came before them
+  uint64_t hash = 0;
+
+  void Add(const JournalSimOutcome& other);
+  std::string ToString() const;
+};
+
+JournalSimOutcome SimulateJournals(uint64_t seed, const JournalSimOptions& options, bool echo);
+
+}  // namespace slipstream::sim
