@@ -10,6 +10,8 @@ namespace {
 
 class AppendRecordTest : public EmbeddedBrokers {
  protected:
+  static constexpr size_t kRounds = 300;  // so many calls in a row that some wait together
+
   void StartAlone(std::map<std::string, std::string> properties = {}) {
     Replicas::Options options = OptionsOf(1);
     options.properties = std::move(properties);
@@ -28,18 +30,8 @@ class AppendRecordTest : public EmbeddedBrokers {
     return future;
   }
 
-  // Calls `append` on the partition's own thread, so all that it appends waits together. Offset 0 is taken then.
-  void Together(const std::function<void()>& append) {
-    std::promise<void> called;
-    broker(1).AppendRecord({.partition = state_.partition, .key = "k", .value = ""}, [&](const Status&, int64_t) {
-      append();
-      called.set_value();
-    });
-    called.get_future().wait();
-  }
-
   std::vector<size_t> BatchSizes() {
-    const ReadResult read = Read(1, {.offset = 1});
+    const ReadResult read = Read(1);
     std::vector<size_t> sizes;
     for (BatchWalker walker(read.records.batches); walker.Next();) sizes.push_back(walker.batch().bytes().size());
     return sizes;
@@ -68,58 +60,46 @@ TEST_F(AppendRecordTest, AFollowerGetsKeyValueTimeAndHeaders) {
   EXPECT_EQ(record.headers[1].value, std::nullopt);
 }
 
-TEST_F(AppendRecordTest, RecordsThatWaitTogetherShareABatch) {
-  StartAlone();
-  Together([this] {
-    for (const char* value : {"a", "b", "c"}) results_.push_back(StartRecord({.value = value}));
-  });
-  for (size_t i = 0; i < results_.size(); ++i) EXPECT_EQ(results_[i].get().offset, i + 1);
-  EXPECT_EQ(BatchSizes().size(), 1U);
-  EXPECT_EQ(broker(1).counters().appends, 4U);
+TEST_F(AppendRecordTest, RecordsShareBatchesThatFitTheTopicsLimit) {
+  StartAlone({{"max.message.bytes", "1000"}});
+  for (size_t i = 0; i < 10 * kRounds; ++i) results_.push_back(StartRecord({.value = std::string(100, 'v')}));
+  for (size_t i = 0; i < results_.size(); ++i) ASSERT_EQ(results_[i].get().offset, i);
+
+  EXPECT_LT(BatchSizes().size(), results_.size());
+  EXPECT_THAT(BatchSizes(), testing::Each(testing::Le(1000U)));
+  EXPECT_EQ(broker(1).counters().appends, results_.size());
 }
 
 TEST_F(AppendRecordTest, NoRecordOvertakesABatchOrOtherAcks) {
   StartAlone();
-  Together([this] {
+  for (size_t round = 0; round < kRounds; ++round) {
     results_.push_back(StartRecord({.value = "a"}));
     results_.push_back(StartAppend(1, BatchOf("b")));
     results_.push_back(StartRecord({.value = "c"}));
     results_.push_back(StartRecord({.value = "d", .acks = Replicas::Acks::kLeader}));
-    results_.push_back(StartRecord({.value = "e"}));
-  });
-  for (std::future<AppendResult>& result : results_) EXPECT_THAT(result.get(), Succeeds());
-  EXPECT_EQ(ValuesOf(Read(1).records.batches), "abcde");
+  }
+  for (size_t i = 0; i < results_.size(); ++i) ASSERT_EQ(results_[i].get().offset, i);
 }
 
 TEST_F(AppendRecordTest, ARefusedRecordFailsAlone) {
   StartAlone({{"cleanup.policy", "compact"}, {"max.message.bytes", "1000"}});
-  Together([this] {
+  const std::string too_large(2000, 'x');
+  const std::vector<Replicas::RecordRequest> refused = {{.value = "has no key"},
+                                                        {.key = "k", .value = too_large},
+                                                        {.key = "k", .value = "of an old epoch", .leader_epoch = 1},
+                                                        {.partition = {"other", 0}, .key = "k"}};
+  for (size_t round = 0; round < kRounds; ++round) {
     results_.push_back(StartRecord({.key = "k", .value = "a"}));
-    results_.push_back(StartRecord({.value = "has no key"}));
-    results_.push_back(StartRecord({.key = "k", .value = "b"}));
-    results_.push_back(StartRecord({.key = "k", .value = std::string(2000, 'x')}));
-    results_.push_back(StartRecord({.key = "k", .value = "of an old epoch", .leader_epoch = 1}));
-    results_.push_back(StartRecord({.partition = {"other", 0}, .key = "k"}));
-    results_.push_back(StartRecord({.key = "k", .value = "c"}));
-  });
-
-  std::vector<int64_t> offsets;
-  for (std::future<AppendResult>& future : results_) {
-    const AppendResult result = future.get();
-    EXPECT_EQ(result.ok(), result.offset >= 0) << result.message;
-    offsets.push_back(result.offset);
+    results_.push_back(StartRecord(refused[round % refused.size()]));
   }
-  EXPECT_THAT(offsets, testing::ElementsAre(1, -1, 2, -1, -1, -1, 3));
-  EXPECT_EQ(ValuesOf(Read(1).records.batches), "abc");
-}
 
-TEST_F(AppendRecordTest, ABatchFitsTheTopicsLimit) {
-  StartAlone({{"max.message.bytes", "1000"}});
-  Together([this] {
-    for (int i = 0; i < 50; ++i) results_.push_back(StartRecord({.value = std::string(100, 'v')}));
-  });
-  for (size_t i = 0; i < results_.size(); ++i) EXPECT_EQ(results_[i].get().offset, i + 1);
-  EXPECT_THAT(BatchSizes(), testing::Each(testing::Le(1000U)));
+  for (size_t round = 0; round < kRounds; ++round) {
+    ASSERT_EQ(results_[2 * round].get().offset, round);
+    const AppendResult result = results_[2 * round + 1].get();
+    ASSERT_FALSE(result.ok());
+    ASSERT_EQ(result.offset, -1);
+  }
+  EXPECT_EQ(ValuesOf(Read(1).records.batches), std::string(kRounds, 'a'));
 }
 
 TEST_F(AppendRecordTest, EachThreadsRecordsKeepTheirOrderAndGetTheirOwnOffsets) {

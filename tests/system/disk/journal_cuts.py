@@ -38,7 +38,8 @@ class JournalCutsTestCase(ReplicaCutsTestCase):
         """Each broker starts without the others, so it has only its own disk."""
         for broker in BROKERS:
             role = ("--controller",) if broker == 1 else ("--join", self.client(1).address, "--broker-id", broker)
-            run = self.lead(self.log_dir(broker), *role, listen=self.client(broker).address)
+            run = self.start("lead", "--log-dir", self.log_dir(broker), "--listen", self.client(broker).address, *role)
+            run.wait_for_output("listening on|trying again", seconds=20)
             self.assertEqual(run.terminate(), EXIT_DONE, str(run))
             self.assertFalse((self.log_dir(broker) / JOURNAL).exists())
         self.assert_logs_have_acknowledged()
