@@ -239,15 +239,22 @@ void ConfiguredTopics::UpdateStored(const Uuid& topic_id, const Topic& topic) {
 
 bool ConfiguredTopics::NeedsSave() const {
   const std::lock_guard guard(mutex_);
-  return saved_ < changes_ && !IsWaiting();
+  return IsSaveDue();
+}
+
+bool ConfiguredTopics::IsSaveDue() const {
+  if (IsWaiting()) return saved_ < changes_ && !stored_.empty();
+  return saved_ < changes_ || has_saved_waiting_;
 }
 
 void ConfiguredTopics::Save() {
   const std::lock_guard saving(save_mutex_);
   std::unique_lock lock(mutex_);
-  if (saved_ == changes_ || IsWaiting()) return;
+  if (!IsSaveDue()) return;
   const uint64_t changes = changes_;
-  const std::set<Uuid> ids = stored_;
+  const bool is_waiting = IsWaiting();
+  std::set<Uuid> ids = stored_;
+  if (is_waiting) ids.insert_range(std::views::keys(waiting_));
   lock.unlock();
 
   const std::string content = FormatConfiguredIds(ids);
@@ -261,7 +268,9 @@ void ConfiguredTopics::Save() {
              .trouble = TroubleOf(written)});
 
   lock.lock();
-  if (written.ok()) saved_ = changes;
+  if (!written.ok()) return;
+  saved_ = changes;
+  has_saved_waiting_ = is_waiting;
 }
 
 }  // namespace slipstream

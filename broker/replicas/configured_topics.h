@@ -34,7 +34,7 @@ class ConfiguredTopics {
   static constexpr char kFile[] = "slipstream-configured-topics";
 
   // Log dirs without the file do not say which topics had settings. Where the defaults would delete records, their
-  // topics keep all for this long, or until Configure. Only then is the file written.
+  // topics keep all for this long, or until Configure. A file that a Configure needs meanwhile lists them all.
   static constexpr std::chrono::minutes kWaitWithoutFile{10};
 
   // Reads the files, and drops the ids without a log. If a file is damaged, all logs count as configured. Blocking.
@@ -80,6 +80,7 @@ class ConfiguredTopics {
   void Load();
   bool IsWaiting() const { return !waiting_.empty() && logs_.clock().Now() < wait_until_; }
   // REQUIRES: mutex_ is held.
+  bool IsSaveDue() const;
   Uuid CurrentId(const std::string& topic, const Name& name) const;
   void NoteId(const std::string& topic, const Uuid& topic_id);
   void NoteSuccession(const AssignedPartition& state);
@@ -96,7 +97,8 @@ class ConfiguredTopics {
   std::map<Uuid, std::string> waiting_;  // see kWaitWithoutFile; only Load changes these two
   Clock::TimePoint wait_until_;
 
-  mutable std::mutex mutex_;  // of the next four; never held while a disk works
+  mutable std::mutex mutex_;  // of the next five; never held while a disk works
+  bool has_saved_waiting_ = false;
   std::map<std::string, Name> names_;
   std::set<Uuid> stored_;             // what the files should have
   uint64_t changes_ = 0, saved_ = 0;  // how many stored_ has had, and how far the files have them

@@ -27,7 +27,8 @@ type RecordRequest struct {
 }
 
 // AppendRecord returns the record's offset when all in-sync replicas have it, unless the request has AcksLeader.
-// Records of several goroutines share a batch, and one that is refused fails alone. Offset -1: it was not appended.
+// Records of several goroutines share a batch, and one that is refused fails alone. Offset -1: it was not appended,
+// unless the disk has failed.
 func (r *Replicas) AppendRecord(request RecordRequest) (offset int64, err error) {
 	w := spareRecordWaiters.Get().(*recordWaiter)
 	defer spareRecordWaiters.Put(w)

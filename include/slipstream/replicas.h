@@ -2,8 +2,8 @@
 // this does the rest: appends, replicates, keeps the high watermark, and proposes changes of the in-sync replicas
 // (ISR). Most programs get it from a Member (member.h):
 //
-//   replicas.AppendRecord({.partition = {"orders", 0}, .value = "12 apples"}, [](const auto& status, int64_t offset)
-//   {}); replicas.Read({.partition = {"orders", 0}, .offset = 7}, [](const auto& status, auto& fetched) {});
+//   replicas.AppendRecord({.partition = {"orders", 0}, .value = "12 apples"}, [](const auto& status, int64_t at) {});
+//   replicas.Read({.partition = {"orders", 0}, .offset = 7}, [](const auto& status, auto& fetched) {});
 //
 // The types are in slipstream/replicas/. All need the standard library only. Errors are returned, nothing is thrown.
 // docs/develop/embedding.md has more.
@@ -34,7 +34,8 @@ class Replicas final : public ReplicasOptions {
 
   // Appends one record. Records that wait for a partition together share a batch, which makes this the fastest way to
   // write small records; none waits for others to come. Each gets its own result, and one that is refused fails alone.
-  // `offset` -1: it was not appended. Records keep the order of the calls, also with those of Append and WriteMarker.
+  // `offset` -1: it was not appended, unless the disk has failed. Records keep the order of the calls, also with those
+  // of Append and WriteMarker.
   void AppendRecord(const RecordRequest& request, std::function<void(const Status& status, int64_t offset)> done);
   Status AppendRecord(const RecordRequest& request, int64_t& offset);  // waits for the result
 

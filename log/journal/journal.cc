@@ -46,6 +46,7 @@ Journal::Journal(FileIo& io, std::filesystem::path log_dir, std::shared_ptr<Dire
 std::optional<uint64_t> Journal::Add(const std::shared_ptr<JournalHistory>& history, JournalEntry entry, Offset end,
                                      const std::shared_ptr<File>& segment) {
   const std::lock_guard guard(mutex_);
+  if (!is_ready()) return std::nullopt;
   const size_t bytes = open_bytes_ + EncodedBytes(entry);
   const uint64_t write_end = open_position_ + RoundUp(bytes, JournalLayout::kBlockBytes);
   if (bytes > layout_.write_bytes_max || write_end > mark_.position + layout_.ring_bytes) return std::nullopt;

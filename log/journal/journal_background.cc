@@ -74,6 +74,13 @@ bool Journal::Step() {
     return false;
   }
 
+  if (to_sync_.empty() && !io_.Exists(file_->path())) {  // somebody has removed it, so logs sync their files again
+    is_ready_ = false;
+    for (const std::shared_ptr<JournalHistory>& history : ListUnsynced()) SyncFileOf(*history).IgnoreError();
+    is_stopped_ = true;
+    return false;
+  }
+
   if (to_sync_.empty()) to_sync_ = ListUnsynced();
   if (!to_sync_.empty()) {
     if (!SyncFileOf(*to_sync_.back()).ok()) return false;

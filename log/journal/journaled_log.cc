@@ -1,5 +1,6 @@
 #include "log/journal/journaled_log.h"
 
+#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,14 @@
 #include "log/segment/segment.h"
 
 namespace slipstream {
+namespace {
+
+constexpr size_t kKeptForEntriesMax = 32 << 20;  // by all logs of the process; beyond that they sync their files
+constexpr size_t kKeptCapacityMax = 1024;
+
+std::atomic<size_t> kept_for_entries = 0;
+
+}  // namespace
 
 bool JournaledLog::MustOpen(const Segment& active) const { return journal_->is_ready() && segment_id_ != active.id(); }
 
@@ -32,9 +41,11 @@ void JournaledLog::OnAppended(const Segment& active, ByteSpan batches) {
   const size_t bytes = batches_.size() + batches.size();
   const bool continues = active.id() == segment_id_ && batches_at_->value + bytes == active.size_bytes();
   if (!continues || !active.WritesToPageCache() || bytes > journal_->options().entry_bytes_max) return DropBatches();
+  if (kept_for_entries > kKeptForEntriesMax) return DropBatches();
 
   try {
     batches_.append(AsText(batches).data(), batches.size());
+    kept_for_entries += batches.size();
   } catch (const std::bad_alloc&) {  // the append has succeeded all the same
     DropBatches();
   }
@@ -53,8 +64,14 @@ std::optional<uint64_t> JournaledLog::AddEntry(Uuid topic_id, Offset end) {
   if (!last_write_) return std::nullopt;
 
   batches_at_ = *batches_at_ + batches_.size();
-  batches_.clear();
+  ClearBatches();
   return last_write_;
+}
+
+void JournaledLog::ClearBatches() {
+  kept_for_entries -= batches_.size();
+  batches_.clear();
+  if (batches_.capacity() > kKeptCapacityMax) std::string().swap(batches_);
 }
 
 void JournaledLog::OnFilesSynced(Offset end) {
@@ -63,7 +80,7 @@ void JournaledLog::OnFilesSynced(Offset end) {
 
 void JournaledLog::DropBatches() {
   batches_at_.reset();
-  std::string().swap(batches_);
+  ClearBatches();
   last_write_.reset();
 }
 

@@ -21,6 +21,9 @@ class JournaledLog {
   // `directory` is the name of the log's, and outlives this. `paced` is only compared, and may be nullptr.
   JournaledLog(std::shared_ptr<Journal> journal, absl::string_view directory, const PacedLog* paced)
       : journal_(std::move(journal)), directory_(directory), paced_(paced) {}
+  ~JournaledLog() { ClearBatches(); }
+  JournaledLog(const JournaledLog&) = delete;
+  JournaledLog& operator=(const JournaledLog&) = delete;
 
   Journal& journal() const { return *journal_; }
 
@@ -43,7 +46,8 @@ class JournaledLog {
   static absl::Status Forget(std::span<JournaledLog* const> logs);
 
  private:
-  void DropBatches();
+  void ClearBatches();
+  void DropBatches();  // and the place of the next ones
 
   const std::shared_ptr<Journal> journal_;
   const absl::string_view directory_;

@@ -117,6 +117,10 @@ TEST_F(ConfiguredTopicsTest, WithoutAFileConfigureEndsTheWait) {
   Restart();
   Configure();
   EXPECT_FALSE(KeepsAll(kOldId));
+
+  Restart();
+  clock_.Advance(ConfiguredTopics::kWaitWithoutFile);
+  EXPECT_TRUE(KeepsAll(kOldId)) << "the call was stored at once";
 }
 
 TEST_F(ConfiguredTopicsTest, OnlyIdsWithALogAreStored) {

@@ -27,6 +27,7 @@
 #include "log/io/direct_alignment.h"
 #include "log/io/file_io.h"
 #include "log/io/file_owner.h"
+#include "log/journal/journal_replay.h"
 #include "tools/status/output/amounts.h"
 
 namespace slipstream {
@@ -243,6 +244,8 @@ CheckedLogDirs CheckLogDirs(const LogManagerConfig& logs, const std::string& clu
               .text = absl::StrCat(log_dir.string(),
                                    " is in use by a running process; a second one cannot start meanwhile")});
     }
+    if (const absl::Status replayed = CheckJournalIsReplayed(SystemFileIo(), log_dir); !replayed.ok())
+      report({.check = "log dir", .health = Health::kWarning, .text = std::string(replayed.message())});
 
     // Another user than the service's may only read the log dir, and still learns what it holds.
     const absl::Status access = CheckMayWriteTo(log_dir);

@@ -113,6 +113,18 @@ TEST_F(LogDirectoryJournalTest, Log227AFullRingIsUsedAgainAfterItsSegmentsAreSyn
   EXPECT_THAT(SyncedFiles(), testing::ElementsAre(kSegment, testing::HasSubstr("t-1/"), JournalFile(), JournalFile()));
 }
 
+TEST_F(LogDirectoryJournalTest, Log224AfterItsRemovalLogsSyncTheirFiles) {
+  Write(0);
+  ASSERT_TRUE(RemoveJournal(*disk_, "/logs").ok());
+  Log(0).journaled()->journal().Step();
+  Write(1);
+
+  CutPower();
+  Start();
+  EXPECT_EQ(End(0), 3);
+  EXPECT_EQ(End(1), 3);
+}
+
 TEST_F(LogDirectoryJournalTest, Log225AFailedWriteTakesTheLogDirOfflineAndTheJournalStays) {
   Write(1);
   Append(0);

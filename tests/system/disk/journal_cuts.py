@@ -50,6 +50,9 @@ class JournalCutsTestCase(ReplicaCutsTestCase):
             dump = self.start("dump", self.needing_replay[0])
             self.assertNotEqual(dump.wait(), EXIT_DONE)
             self.assertIn("may be only in its journal", dump.output)
+            doctor = self.start("doctor", "--log-dir", self.needing_replay[0].parent)
+            doctor.wait()
+            self.assertIn("may be only in its journal", doctor.output)
 
             self.replay()
             self.start_brokers()

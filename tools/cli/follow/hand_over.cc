@@ -16,6 +16,7 @@
 #include "log/dir/directory_lock.h"
 #include "log/dir/meta_properties.h"
 #include "log/dir/partition_metadata.h"
+#include "log/journal/journal_format.h"
 #include "log/leader_epoch_cache.h"
 #include "tools/backup/restore.h"
 #include "tools/cli/common_flags.h"
@@ -129,6 +130,8 @@ absl::Status HandOver(FileIo& io, const HandOverOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock, DirectoryLock::Acquire(io, log_dir));
   if (io.Exists(log_dir / kUnfinishedRestore))
     return Refuse(log_dir, "holds a restore that has not finished: run `slipstream restore` again");
+  if (io.Exists(log_dir / kJournalFolder))
+    return Refuse(log_dir, "has a journal that Kafka cannot read: start and stop the broker that wrote it");
   SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> meta, ReadMetaProperties(io, log_dir));
   if (!meta || !meta->complete()) return Refuse(log_dir, absl::StrCat("has no meta.properties: ", kFormatFirst));
   SLIP_ASSIGN_OR_RETURN(const std::filesystem::path path, FindBootstrap(io, log_dir));

@@ -71,6 +71,11 @@ TEST_F(HandOverTest, RefusesALogDirThatABrokerHasStarted) {
   EXPECT_THAT(Run(), HasSubstr("was started by a broker already"));
 }
 
+TEST_F(HandOverTest, RefusesALogDirWithAJournal) {
+  ASSERT_TRUE(io_.CreateDirectories(dir_.path() / "slipstream-journal").ok());
+  EXPECT_THAT(Run(), HasSubstr("has a journal that Kafka cannot read"));
+}
+
 TEST_F(HandOverTest, RefusesATopicWithAMissingPartition) {
   AddPartition("orders-3");
   EXPECT_THAT(Run(), HasSubstr("lacks partition 2 of topic orders"));
