@@ -23,6 +23,7 @@ constexpr std::chrono::seconds kSyncsCountedFor{10};
 constexpr std::chrono::seconds kEntriesKeptFor{30};  // unless the ring fills sooner; their segments stay open so long
 constexpr uint64_t kRingShareOfFree = 16;            // as a fraction: 1/16
 constexpr uint64_t kWritesInRingMin = 4;
+constexpr uint64_t kFilledAtOnceMax = 1 << 20;
 
 }  // namespace
 
@@ -107,7 +108,8 @@ void Journal::MakeFileIfThereIsRoom() {
   RemoveJournal(io_, log_dir_).IgnoreError();  // or Close does it
 }
 
-// All blocks are written once, so that a later write changes nothing that the file system has to sync.
+// All blocks are written once, so that a later write changes nothing that the file system has to sync. Each piece is
+// synced at once: if they piled up in the disk's cache, the next fsync of any log would wait for all of them.
 absl::Status Journal::MakeFile() {
   KernelRandom random;
   generation_ = std::uniform_int_distribution<uint64_t>()(random);
@@ -116,12 +118,12 @@ absl::Status Journal::MakeFile() {
   SLIP_ASSIGN_OR_RETURN(file_, io_.Open(TemporaryOf(path), OpenMode::kCreateNew));
   if (!file_->PrepareDirect()) return absl::UnimplementedError("the file system has no direct writes");
 
-  AlignedBuffer buffer(std::max(layout_.write_bytes_max, JournalLayout::kMarkBytes));
+  AlignedBuffer buffer(std::clamp(layout_.write_bytes_max, JournalLayout::kMarkBytes, kFilledAtOnceMax));
   std::ranges::fill(buffer.span(), std::byte{0});
   for (uint64_t at = 0; at < layout_.file_bytes(); at += buffer.capacity()) {
     if (is_stopped_) return absl::CancelledError("stopped");
     const ByteSpan zeros = buffer.span().first(std::min(buffer.capacity(), layout_.file_bytes() - at));
-    SLIP_RETURN_IF_ERROR(file_->WriteDirectAt({zeros}, FilePosition{at}));
+    SLIP_RETURN_IF_ERROR(file_->WriteDurablyAt(zeros, FilePosition{at}));
   }
   JournalMark mark{.layout = layout_};
   for (const uint64_t number : {0, 1}) {

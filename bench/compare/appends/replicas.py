@@ -34,7 +34,7 @@ RATE, MEDIAN, P99, CPU, LEADER_CPU, FSYNCS = COLUMNS = (
 MEMORY_DIRECTORY = "/dev/shm"
 WARM_UP_SECONDS, WINDOW_SECONDS, FSYNC_SECONDS = 0.5, 2.5, 0.3
 PAYLOAD_BYTES_PER_SECOND = 300e6  # a faster contender gets shorter windows, so that its logs fit into the memory
-RESPONSE_SECONDS_MAX = 60
+RESPONSE_SECONDS_MAX = 300  # dragonboat takes minutes to start 1,000 shards on a slow disk
 
 
 class Load(NamedTuple):
@@ -88,7 +88,6 @@ def peer_host(directory: pathlib.Path, load: Load) -> Iterator[str]:
 
 @contextlib.contextmanager
 def running_replica(programs: Programs, directory: pathlib.Path, number: int, host: str, first_port: int, load: Load) -> Iterator[Replica]:
-    """Yields once the replica listens."""
     command = [str(word) for word in (programs.leader if number == 1 else programs.follower, directory / str(number), number, first_port,
                                       int(load.is_durable), load.payload_bytes, load.in_flight, load.partitions)]
     log = directory / f"{number}.err"
@@ -96,9 +95,7 @@ def running_replica(programs: Programs, directory: pathlib.Path, number: int, ho
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
                                    env=os.environ | {**programs.variables, "PEER_HOST": host})
     try:
-        replica = Replica(process, log)
-        replica.count()
-        yield replica
+        yield Replica(process, log)
     finally:
         process.kill()
         process.communicate()
@@ -144,12 +141,15 @@ def measure_round(trial: Trial, programs: Programs, load: Load) -> Figures:
         first_port = free_port_range(3)
         leader, *followers = replicas = [stack.enter_context(running_replica(programs, directory, number, host, first_port, load))
                                          for number in (1, 2, 3)]
+        for replica in replicas:
+            replica.count()  # it listens then
         settle(load.log_bytes(trial.seconds(WARM_UP_SECONDS + WINDOW_SECONDS)))
 
         leader.count("write")
         first_writes = 3 * max(load.in_flight, load.partitions)  # a log's first write creates files
         wait_until(lambda: all(replica.count() > first_writes for replica in replicas), "the first writes on each replica", step=0.02)
         keep_writing(leader, load, trial.seconds(WARM_UP_SECONDS))
+        wait_until(lambda: not any(directory.glob("*/slipstream-journal/*.tmp")), "the journals, which a broker makes once", step=0.05)
         figures = time_window(replicas, load, trial.seconds(WINDOW_SECONDS))
         if load.is_durable and can_count_fsyncs(trial.directory):
             figures |= count_fsyncs(replicas, load, trial.seconds(FSYNC_SECONDS))

@@ -12,6 +12,7 @@
 #include "log/journal/journal_replay.h"
 #include "log/journal/journaled_log.h"
 #include "tests/support/batches.h"
+#include "tests/support/interleaving_queue.h"
 #include "tests/support/run.h"
 #include "tests/support/simulated_disk.h"
 
@@ -123,6 +124,25 @@ TEST_F(LogDirectoryJournalTest, Log224AfterItsRemovalLogsSyncTheirFiles) {
   Start();
   EXPECT_EQ(End(0), 3);
   EXPECT_EQ(End(1), 3);
+}
+
+TEST_F(LogDirectoryJournalTest, Log225NoEntryOvertakesTheSyncOfTheRecordsBeforeIt) {
+  asio::io_context other;
+  bool is_acknowledged = false;
+  InterleavingQueue interleaving;
+  interleaving.before_work = [&, is_first = true]() mutable {
+    if (!std::exchange(is_first, false)) return;
+    Append(0);
+    asio::co_spawn(other, Log(0).SyncUpTo(queue_, Offset{4}),
+                   [&](const std::exception_ptr&, const absl::Status& synced) { is_acknowledged = synced.ok(); });
+    other.poll();
+    EXPECT_FALSE(is_acknowledged);
+  };
+
+  Append(0, /*value_bytes=*/5000);
+  ASSERT_TRUE(RunToEnd(Log(0).SyncUpTo(interleaving, Offset{3})).ok());
+  other.poll();
+  EXPECT_TRUE(is_acknowledged);
 }
 
 TEST_F(LogDirectoryJournalTest, Log225AFailedWriteTakesTheLogDirOfflineAndTheJournalStays) {
