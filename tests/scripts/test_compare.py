@@ -77,8 +77,8 @@ class TargetsTest(unittest.TestCase):
 
     def test_the_file_is_valid_and_covers_each_group(self):
         self.assertEqual({target.group for target in targets.read_targets()},
-                         {"appends", "languages", "floor", "sustained", "replication", "embedders", "failover", "threads", "catch-up", "idle", "mirror",
-                          "mirror-lag"})
+                         {"appends", "languages", "floor", "sustained", "replication", "embedders", "failover", "threads", "catch-up", "idle",
+                          "mirror", "mirror-lag"})
 
     def test_a_mistake_in_the_file_is_named(self):
         for right, wrong, message in (("catch-up", "x", "no case 'x'"), ("6 GB", "x", "no shape 'x'"), ('"6 GB"', "", "no shape"),

@@ -2,7 +2,8 @@
 
 All programs take the arguments DIRECTORY ID FIRST_PORT DURABLE BYTES IN_FLIGHT PARTITIONS, and reach their peers at PEER_HOST.
 With fewer writes in flight than partitions, the writers in C++ and Go take the partitions in turns. The programs read one command a line,
-and exit at the end of their input. Each response is a line that begins with a count: the leader's acknowledged writes, or the writes that a follower has.
+and exit at the end of their input. Each response is a line that begins with a count:
+the leader's acknowledged writes, or the writes that a follower has.
 
   count         only responds
   write         starts the writes; each acknowledgement starts the next one

@@ -83,7 +83,7 @@ class LogDirectoryJournalTest : public testing::Test {
   std::unique_ptr<LogDirectory> directory_;
 };
 
-TEST_F(LogDirectoryJournalTest, Log224LogsThatWaitTogetherShareOneWrite) {
+TEST_F(LogDirectoryJournalTest, Log224_LogsThatWaitTogetherShareOneWrite) {
   asio::io_context io;
   for (int32_t number = 0; number < kLogs; ++number) {
     Append(number);
@@ -99,13 +99,13 @@ TEST_F(LogDirectoryJournalTest, Log224LogsThatWaitTogetherShareOneWrite) {
   for (int32_t number = 0; number < kLogs; ++number) EXPECT_EQ(End(number), 3);
 }
 
-TEST_F(LogDirectoryJournalTest, Log224ALargeRunSyncsItsFile) {
+TEST_F(LogDirectoryJournalTest, Log224_ALargeRunSyncsItsFile) {
   disk_->RecordCalls();
   Write(0, /*value_bytes=*/5000);
   EXPECT_THAT(SyncedFiles(), testing::ElementsAre(kSegment));
 }
 
-TEST_F(LogDirectoryJournalTest, Log227AFullRingIsUsedAgainAfterItsSegmentsAreSynced) {
+TEST_F(LogDirectoryJournalTest, Log227_AFullRingIsUsedAgainAfterItsSegmentsAreSynced) {
   for (int write = 0; write < 8; ++write) Write(1);
   disk_->RecordCalls();
   Write(0);
@@ -114,7 +114,7 @@ TEST_F(LogDirectoryJournalTest, Log227AFullRingIsUsedAgainAfterItsSegmentsAreSyn
   EXPECT_THAT(SyncedFiles(), testing::ElementsAre(kSegment, testing::HasSubstr("t-1/"), JournalFile(), JournalFile()));
 }
 
-TEST_F(LogDirectoryJournalTest, Log224AfterItsRemovalLogsSyncTheirFiles) {
+TEST_F(LogDirectoryJournalTest, Log224_AfterItsRemovalLogsSyncTheirFiles) {
   Write(0);
   ASSERT_TRUE(RemoveJournal(*disk_, "/logs").ok());
   Log(0).journaled()->journal().Step();
@@ -126,7 +126,7 @@ TEST_F(LogDirectoryJournalTest, Log224AfterItsRemovalLogsSyncTheirFiles) {
   EXPECT_EQ(End(1), 3);
 }
 
-TEST_F(LogDirectoryJournalTest, Log225NoEntryOvertakesTheSyncOfTheRecordsBeforeIt) {
+TEST_F(LogDirectoryJournalTest, Log225_NoEntryOvertakesTheSyncOfTheRecordsBeforeIt) {
   asio::io_context other;
   bool is_acknowledged = false;
   InterleavingQueue interleaving;
@@ -145,7 +145,7 @@ TEST_F(LogDirectoryJournalTest, Log225NoEntryOvertakesTheSyncOfTheRecordsBeforeI
   EXPECT_TRUE(is_acknowledged);
 }
 
-TEST_F(LogDirectoryJournalTest, Log225AFailedWriteTakesTheLogDirOfflineAndTheJournalStays) {
+TEST_F(LogDirectoryJournalTest, Log225_AFailedWriteTakesTheLogDirOfflineAndTheJournalStays) {
   Write(1);
   Append(0);
   disk_->FailCall(0, absl::UnavailableError("input/output error"));
@@ -158,7 +158,7 @@ TEST_F(LogDirectoryJournalTest, Log225AFailedWriteTakesTheLogDirOfflineAndTheJou
   EXPECT_EQ(End(1), 3);
 }
 
-TEST_F(LogDirectoryJournalTest, Log226ADamagedWriteIsReportedAndLaterOnesAreReplayed) {
+TEST_F(LogDirectoryJournalTest, Log226_ADamagedWriteIsReportedAndLaterOnesAreReplayed) {
   Write(0);
   Write(1);
   CutPower();
@@ -169,14 +169,14 @@ TEST_F(LogDirectoryJournalTest, Log226ADamagedWriteIsReportedAndLaterOnesAreRepl
   EXPECT_EQ(End(1), 3);
 }
 
-TEST_F(LogDirectoryJournalTest, Log226WithoutAMarkTheLogDirDoesNotOpen) {
+TEST_F(LogDirectoryJournalTest, Log226_WithoutAMarkTheLogDirDoesNotOpen) {
   Write(0);
   CutPower();
   for (const uint64_t number : {0, 1}) Overwrite(JournalFile(), JournalLayout::PlaceOfMark(number), AsBytes("damage"));
   EXPECT_THAT(LogDirectory::Open(*disk_, config_).status().message(), testing::HasSubstr("move its folder away"));
 }
 
-TEST_F(LogDirectoryJournalTest, Log229EntriesWhereAnotherProgramHasWrittenAreSetAside) {
+TEST_F(LogDirectoryJournalTest, Log229_EntriesWhereAnotherProgramHasWrittenAreSetAside) {
   const FilePosition end{Log(0).size_bytes()};
   Write(0);
   CutPower();
@@ -189,7 +189,7 @@ TEST_F(LogDirectoryJournalTest, Log229EntriesWhereAnotherProgramHasWrittenAreSet
   EXPECT_TRUE(IsSetAside(MakeBatch({.base_offset = 2})));
 }
 
-TEST_F(LogDirectoryJournalTest, Log229EntriesOfARemovedFolderAreSetAside) {
+TEST_F(LogDirectoryJournalTest, Log229_EntriesOfARemovedFolderAreSetAside) {
   Write(0);
   CutPower();
   ASSERT_TRUE(disk_->RemoveTree("/logs/t-0").ok());
@@ -197,7 +197,7 @@ TEST_F(LogDirectoryJournalTest, Log229EntriesOfARemovedFolderAreSetAside) {
   EXPECT_TRUE(IsSetAside(MakeBatch({.base_offset = 2})));
 }
 
-TEST_F(LogDirectoryJournalTest, Log230AReaderLearnsThatRecordsAreOnlyInTheJournal) {
+TEST_F(LogDirectoryJournalTest, Log230_AReaderLearnsThatRecordsAreOnlyInTheJournal) {
   Write(0);
   CutPower();
   EXPECT_TRUE(absl::IsDataLoss(CheckJournalIsReplayed(*disk_, "/logs")));
@@ -206,7 +206,7 @@ TEST_F(LogDirectoryJournalTest, Log230AReaderLearnsThatRecordsAreOnlyInTheJourna
   EXPECT_TRUE(CheckJournalIsReplayed(*disk_, "/logs").ok());
 }
 
-TEST_F(LogDirectoryJournalTest, Log230ACleanStopLeavesOnlyKafkasFolders) {
+TEST_F(LogDirectoryJournalTest, Log230_ACleanStopLeavesOnlyKafkasFolders) {
   Write(0);
   ASSERT_TRUE(directory_->Close().ok());
   CutPower();

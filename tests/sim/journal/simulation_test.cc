@@ -12,7 +12,7 @@ JournalSimOutcome RunJournals(uint64_t seed) {
 
 TEST(JournalSimulation, ASeedRepeats) { EXPECT_EQ(RunJournals(3).ToString(), RunJournals(3).ToString()); }
 
-TEST(JournalSimulation, EachKindOfCutNeedsAReplay) {
+TEST(JournalSimulation, Log228_EachKindOfCutNeedsAReplay) {
   JournalSimOutcome all;
   for (uint64_t seed = 1; seed <= 12; ++seed) {
     const JournalSimOutcome outcome = RunJournals(seed);

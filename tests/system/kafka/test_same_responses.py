@@ -125,7 +125,8 @@ class SameOutputOfScriptsTest(SameResponsesTest):
         nothing.write_text('{"version": 1, "partitions": [{"topic": "first", "partition": 0, "offset": 0}]}')
         scripts = {
             "kafka-topics": (f"{tools}.TopicCommand", "--describe", "--topic", "first"),
-            "kafka-configs": (f"{tools}.ConfigCommand" if os.environ.get("SLIPSTREAM_KAFKA_VERSION", "4.4.0") == "4.4.0" else "kafka.admin.ConfigCommand",
+            "kafka-configs": (f"{tools}.ConfigCommand" if os.environ.get("SLIPSTREAM_KAFKA_VERSION", "4.4.0") == "4.4.0"
+                              else "kafka.admin.ConfigCommand",
                               "--describe", "--all", "--topic", "first"),
             "kafka-features": (f"{tools}.FeatureCommand", "describe"),
             "kafka-get-offsets": (f"{tools}.GetOffsetShell", "--topic", "first"),
