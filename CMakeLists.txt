@@ -77,10 +77,11 @@ if(SLIPSTREAM_FUZZ)
   target_compile_options(slipstream_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# The program and the shared library run on systems with an older C++ library, so they contain their own.
+# The program and the shared library run on systems with an older C++ library, so they contain their own. So they do
+# with __extendbfsf2, which std::format calls and the libgcc_s of GCC 12 lacks. -static-libgcc would add a second unwinder.
 set(own_runtime "")
 if(PROJECT_IS_TOP_LEVEL AND NOT SLIPSTREAM_SANITIZE)
-  set(own_runtime -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
+  set(own_runtime -static-libstdc++ LINKER:--exclude-libs,libstdc++.a LINKER:--undefined=__extendbfsf2 -lgcc)
 endif()
 
 set(third_party Threads::Threads absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::flat_hash_set

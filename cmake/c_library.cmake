@@ -41,8 +41,13 @@ endif()
 # Programs in C, Go and Rust may be linked where the C++ library is older. The references to __cxa_pure_virtual are weak, and would not
 # take it from its archive.
 execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.a OUTPUT_VARIABLE cxx_archive OUTPUT_STRIP_TRAILING_WHITESPACE)
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-libgcc-file-name OUTPUT_VARIABLE gcc_archive OUTPUT_STRIP_TRAILING_WHITESPACE)
 slipstream_public_library(c_static SYMBOLS slipstream_* OBJECTS ${engine_objects} $<TARGET_OBJECTS:slipstream_embed_c> USED ${c_folders}
-  ARCHIVES --undefined=__cxa_pure_virtual ${cxx_archive})
+  ARCHIVES --undefined=__cxa_pure_virtual ${cxx_archive} ${gcc_archive})
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/c_static.o APPEND
+    COMMAND python3 -B ${PROJECT_SOURCE_DIR}/packaging/unrelax_pushes.py ${PROJECT_BINARY_DIR}/c_static.o)
+endif()
 add_dependencies(slipstream_c_static slipstream_embed_c)
 set_target_properties(slipstream_c_static PROPERTIES OUTPUT_NAME slipstream)
 list(APPEND public_archives slipstream_c_static)

@@ -9,12 +9,12 @@ the target c_object is built. TOOLS is the start of the compiler's path, such as
 
 import re
 import shutil
-import struct
 import sys
 import tempfile
 from pathlib import Path
 
 from bundle import HOME_OF_LIBRARIES, check_glibc, conda_licences, debian_licences, needed_by, output_of, with_other_prefix
+from unrelax_pushes import with_unrelaxed_pushes
 
 ROOT = Path(__file__).resolve().parent.parent
 SONAME = "libslipstream.so.2"  # as in cmake/c_library.cmake
@@ -23,8 +23,6 @@ OF_CONDA = ["libssl.a", "libcrypto.a", "libzstd.a", "libz.a"]
 OF_GCC = ["libstdc++.a", "libgcc_eh.a", "libgcc.a"]
 DEBIAN_PACKAGES = ["libabsl-dev", "libisal2", "libpugixml-dev", "liburing-dev", "nlohmann-json3-dev"]
 STATIC_DEBIAN_PACKAGES = ["liblz4-dev", "libpcre2-dev", "libsnappy-dev"]
-SHT_RELA, R_X86_64_GOTPCREL, RELAXABLE_GOT_RELOCATIONS = 4, 9, (41, 42)
-PUSH_FROM_GOT = b"\xff\x35"
 
 
 def link_together(tools: str, files: list[Path], result: Path) -> None:
@@ -38,21 +36,6 @@ def link_together(tools: str, files: list[Path], result: Path) -> None:
     unique.write_text("".join(re.findall(r"(?<= u ).*\n", output_of(f"{tools}nm", result))))
     output_of(f"{tools}objcopy", f"--weaken-symbols={unique}", result)
     output_of(f"{tools}objcopy", "--wildcard", "--keep-global-symbol=slipstream_*", result)
-
-
-def with_unrelaxed_pushes(elf: bytes) -> bytes:
-    """New assemblers let a linker relax `push symbol@GOTPCREL(%rip)`. A host's older linker, such as ld 2.40, makes a call of it."""
-    result = bytearray(elf)
-    (table,), (count,) = struct.unpack_from("<Q", elf, 0x28), struct.unpack_from("<H", elf, 0x3C)
-    count = count or struct.unpack_from("<Q", elf, table + 32)[0]  # the first section has a count that is too large for the header
-    sections = list(struct.iter_unpack("<4xI16xQQ4xI16x", elf[table:table + 64 * count]))  # type, position, size, relocated section
-    for kind, position, size, relocated in sections:
-        for entry in range(position, position + size, 24) if kind == SHT_RELA else ():
-            offset, relocation = struct.unpack_from("<QI", elf, entry)
-            operand = sections[relocated][1] + offset
-            if relocation in RELAXABLE_GOT_RELOCATIONS and elf[operand - 2:operand] == PUSH_FROM_GOT:
-                struct.pack_into("<I", result, entry + 8, R_X86_64_GOTPCREL)
-    return bytes(result)
 
 
 def write_libraries(tools: str, whole: Path, folder: Path, version: str) -> None:

@@ -77,6 +77,7 @@ jobs:
       image: ubuntu:24.04
       options: --privileged
     steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates
       - uses: actions/checkout@v7
       - uses: mamba-org/setup-micromamba@v3  # Ubuntu's compiler is too old, so the demo takes conda-forge's
         with:

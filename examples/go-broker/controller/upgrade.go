@@ -31,12 +31,16 @@ func (c *Controller) upgrade(dir string) {
 
 	brokers := slices.Sorted(maps.Keys(old.Brokers))
 	log.Printf("upgrading %s: start the brokers %v once with -upgrade %s", path, brokers, old.ClusterID)
-	for ; len(brokers) > 0; time.Sleep(100 * time.Millisecond) {
+	for said := ""; len(brokers) > 0; time.Sleep(100 * time.Millisecond) {
 		_, err := c.Adopt(slipstream.Adoption{Brokers: brokers})
 		c.step()
 		if failure, ok := errors.AsType[*slipstream.Error](err); !ok || failure.Code != slipstream.Unavailable {
 			exitOn(err)
 			break
+		}
+		if said != err.Error() {
+			said = err.Error()
+			log.Printf("%s; if a broker is gone for good, remove it from Brokers in %s and start again", said, path)
 		}
 	}
 	exitOn(os.Rename(path, path+".upgraded")) // the store's next write syncs the directory
