@@ -136,11 +136,15 @@ func appendRecordsFromC(records []Record, c *C.slipstream_records) []Record {
 
 	records = slices.Grow(records, int(c.count))
 	for _, each := range unsafe.Slice(c.items, c.count) {
-		record := Record{Offset: int64(each.offset), Timestamp: int64(each.timestamp), Key: part(each.key), Value: part(each.value)}
-		for _, header := range unsafe.Slice(each.headers, each.header_count) {
-			record.Headers = append(record.Headers, Header{string(part(header.key)), part(header.value)})
-		}
-		records = append(records, record)
+		records = append(records, recordFromC(each, part))
 	}
 	return records
+}
+
+func recordFromC(c *C.slipstream_record, part func(C.slipstream_bytes) []byte) Record {
+	record := Record{Offset: int64(c.offset), Timestamp: int64(c.timestamp), Key: part(c.key), Value: part(c.value)}
+	for _, header := range unsafe.Slice(c.headers, c.header_count) {
+		record.Headers = append(record.Headers, Header{string(part(header.key)), part(header.value)})
+	}
+	return record
 }
