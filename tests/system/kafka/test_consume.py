@@ -32,6 +32,7 @@ class ConsumeTest(KafkaTestCase):
         arguments = ["--from-beginning", "--max-messages", "3000", *PARTS]
         theirs = subprocess.run([KAFKA, "console-consumer", "--bootstrap-server", self.cluster.bootstrap, "--topic", "orders", *arguments],
                                 capture_output=True, check=True, timeout=SECONDS).stdout.split(b"\n")[:-1]
+        theirs = [line for line in theirs if not line.startswith(b"Option --property is deprecated")]
         ours = self.consume("orders", *arguments)
         self.assertEqual(len(ours), 3000)
         self.assertEqual(sorted(ours), sorted(theirs))
