@@ -60,7 +60,7 @@ std::unique_ptr<Replicas> OpenReplicas(const Settings& settings) {
   const auto address = [&](const char* host, int32_t id) {
     return std::format("{}:{}", host, settings.first_port + id - 1);
   };
-  const char* const peer_host = std::getenv("PEER_HOST");
+  const char* const peer_host = std::getenv("PEER_HOST");  // NOLINT(concurrency-mt-unsafe): no thread runs yet
   if (peer_host == nullptr) Fail("set PEER_HOST");
   std::map<int32_t, std::string> addresses;
   for (const int32_t id : {1, 2, 3}) addresses[id] = address(peer_host, id);

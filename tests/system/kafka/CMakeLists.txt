@@ -158,12 +158,12 @@ slipstream_kafka_test(kfake long 4.4.0 60)
 slipstream_kafka_test(killed_brokers long 4.4.0 60)
 slipstream_keep_apart(kafka_killed_brokers)
 
-# Tiered storage.
-slipstream_kafka_test(tiered_source long 4.4.0 100 SAMPLE 45
+# Tiered storage. The test jar of Kafka 4.4 lacks LocalTieredStorage.
+slipstream_kafka_test(tiered_source long 4.1.0 100 SAMPLE 45
   test_tiered_source.TieredSourceTest.test_a_failing_store_is_tried_again)
-slipstream_kafka_test(tiered long 4.4.0 100 SAMPLE 50
+slipstream_kafka_test(tiered long 4.1.0 100 SAMPLE 50
   test_tiered.TieredTest.test_a_new_replica_goes_on_behind_remote_storage)
-slipstream_kafka_test(join_tiered long 4.4.0 80)
+slipstream_kafka_test(join_tiered long 4.1.0 80)
 
 # Authentication and permissions.
 slipstream_kafka_test(logins long 4.4.0 150 SAMPLE 30

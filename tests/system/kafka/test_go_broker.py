@@ -105,7 +105,8 @@ class GoBrokerTest(ClientsTestCase):
         self.cluster.start_controller(until=f"-upgrade {old_id}")
         for broker in BROKERS:
             self.cluster.launch_broker(broker, "-upgrade", old_id)
-        self.cluster.runs[0].wait_for_output("listening on")
+        for broker in BROKERS:
+            self.cluster.runs[0].wait_for_output(f"broker {broker} is alive")
         self.ledger.wait_for_full_isr(TOPIC)
         self.assertEqual(self.ledger.writable(TOPIC, SECONDS), 3)
         self.assertFalse(self.ledger.lost())
