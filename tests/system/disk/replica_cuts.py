@@ -153,6 +153,7 @@ class ReplicaCutsTestCase(DiskTestCase):
 
     def check_files_after_cut(self):
         """These disks have too little room for a journal."""
+        self.assertEqual([folder for broker in BROKERS for folder in self.log_dir(broker).glob("slipstream-journal")], [])
         self.assert_logs_have_acknowledged()
 
     def assert_logs_have_acknowledged(self):

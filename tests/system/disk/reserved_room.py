@@ -1,5 +1,6 @@
 """Busy logs whose segments are spares: files that got their blocks before their names."""
 
+import subprocess
 from pathlib import Path
 
 from tests.support.program_runs import wait_until
@@ -24,6 +25,7 @@ class ReservedRoomTestCase(ReplicaCutsTestCase):
     def new_disk(self, *arguments, **options):
         disk = super().new_disk(*arguments, **options)
         disk.fill(leave=FREE_BYTES)
+        subprocess.run(["sync", "--file-system", disk.path], check=True)  # or a power cut would free the room
         return disk
 
     def logs_with_unused_room(self) -> list[Path]:
