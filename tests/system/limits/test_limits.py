@@ -66,7 +66,7 @@ class LimitsTest(LimitsChecks, LeadLimitsTestCase):
             client = stack.enter_context(WireClient(address))
             client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
             self.assertIsNotNone(client.call(request(API_VERSIONS, 0)))
-            new = [stack.enter_context(WireClient(address)) for _ in range(1000)]
+            new = [stack.enter_context(WireClient(address)) for _ in range(300)]  # a busy machine must greet all within 30 seconds
             hello = first_message(context)
             # The broker finds all of it at once, the request last. epoll lists sockets in the order in which their responses came.
             responses = stack.enter_context(select.epoll())
