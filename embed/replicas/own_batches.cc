@@ -14,11 +14,6 @@
 namespace slipstream {
 namespace {
 
-std::optional<ByteSpan> BytesOrNull(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return std::as_bytes(std::span(*text));
-}
-
 // Enough for most batches without headers, so that they take one allocation.
 size_t EstimateBatchBytes(const std::vector<Replicas::Record>& records) {
   constexpr size_t kRecordOverheadBytes = 16;

@@ -8,14 +8,11 @@
 #include "log/record/record.h"
 
 namespace slipstream {
-namespace {
 
-std::optional<ByteSpan> ViewBytes(std::optional<std::string_view> text) {
+std::optional<ByteSpan> BytesOrNull(std::optional<std::string_view> text) {
   if (!text) return std::nullopt;
   return std::as_bytes(std::span(*text));
 }
-
-}  // namespace
 
 size_t PayloadBytes(const Replicas::RecordRequest& request) {
   constexpr size_t kLengthsBytes = 10;  // of a header
@@ -31,12 +28,12 @@ Timestamp TimestampOrNow(int64_t timestamp) {
 
 void RecordPack::Add(const Replicas::RecordRequest& request, Done& done) {
   std::vector<RecordHeader> headers;
-  for (const auto& [key, value] : request.headers) headers.push_back({{key.data(), key.size()}, ViewBytes(value)});
+  for (const auto& [key, value] : request.headers) headers.push_back({{key.data(), key.size()}, BytesOrNull(value)});
   dones_.reserve(dones_.size() + 1);
 
   writer_.Append({.timestamp = TimestampOrNow(request.timestamp),
-                  .key = ViewBytes(request.key),
-                  .value = ViewBytes(request.value),
+                  .key = BytesOrNull(request.key),
+                  .value = BytesOrNull(request.value),
                   .headers = headers});
   dones_.push_back(std::move(done));
 }

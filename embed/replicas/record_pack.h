@@ -7,6 +7,8 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 #include "log/record/record_batch_writer.h"
@@ -18,6 +20,7 @@ inline constexpr size_t kOwnBatchBytesMax = size_t{1} << 30;  // lengths in a ba
 
 size_t PayloadBytes(const Replicas::RecordRequest& request);  // of key, value and headers
 Timestamp TimestampOrNow(int64_t timestamp);
+std::optional<ByteSpan> BytesOrNull(std::optional<std::string_view> text);
 
 class RecordPack {
  public:
@@ -32,7 +35,6 @@ class RecordPack {
   void Report(const Replicas::Status& status, int64_t first_offset) const;
 
   size_t size() const { return dones_.size(); }
-  size_t bytes() const { return writer_.size_bytes(); }  // before Finish
 
  private:
   RecordBatchWriter writer_{BatchOptions{}};

@@ -40,7 +40,7 @@ void Journal::NoteSyncOfFiles() {
 
   try {
     if (options_.has_thread) thread_ = std::thread([this] { Run(); });
-  } catch (const std::system_error&) {  // the system allows no more threads, so logs go on syncing their files
+  } catch (const std::system_error&) {  // without the thread there is no journal, and each log syncs its files
     is_stopped_ = true;
   }
 }
@@ -51,7 +51,7 @@ void Journal::Run() {
   while (!is_stopped_ && !health_->offline()) {
     try {
       if (Step()) continue;
-    } catch (const std::bad_alloc&) {  // NOLINT(bugprone-empty-catch): the next step does the same work
+    } catch (const std::bad_alloc&) {  // the next step does the same work
     }
     std::unique_lock lock(mutex_);
     has_work_.wait_for(lock, kEntriesKeptFor, [this] { return is_stopped_ || (is_ready() && IsFilling()); });

@@ -10,7 +10,7 @@ namespace {
 
 class AppendRecordTest : public EmbeddedBrokers {
  protected:
-  static constexpr size_t kRounds = 300;  // so many calls in a row that some wait together
+  static constexpr size_t kRounds = 300;  // the calls come so fast that some records share a batch
 
   void StartAlone(std::map<std::string, std::string> properties = {}) {
     Replicas::Options options = OptionsOf(1);

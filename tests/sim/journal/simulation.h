@@ -1,5 +1,5 @@
-// Simulates the logs of two log dirs, which share their journals. After each step a copy of the disk loses power and is
-// started; now and then the process dies within a step or a start, and goes on from what is left.
+// Simulates the logs of two log dirs, each with its journal. After each step it cuts the power of a copy of the disk,
+// and checks a start from that copy. Some seeds also kill the process within a step or a start, and then restart it.
 #pragma once
 
 #include <cstdint>
