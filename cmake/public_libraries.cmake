@@ -73,9 +73,9 @@ slipstream_abseil_libraries(slipstream_abseil "${abseil}")
 
 # Follower and Replicas share one engine, so a program with both has one set of disk threads, and one table of locked log dirs.
 set(engine_folders decisions description broker settings audit fetcher session throttle log)
-slipstream_symbols_of(symbols Follower Replicas RecordReader Table controller)
+slipstream_symbols_of(symbols Follower Replicas RecordReader Table Node controller)
 slipstream_public_library(replicas SYMBOLS ${symbols} OBJECTS ${engine_objects}
-  WHOLE embed embed_replicas embed_records embed_table USED ${engine_folders})
+  WHOLE embed embed_replicas embed_records embed_table embed_node USED ${engine_folders})
 add_library(slipstream_follower INTERFACE)
 target_link_libraries(slipstream_follower INTERFACE slipstream_replicas)
 set_target_properties(slipstream_follower PROPERTIES EXPORT_NAME follower)

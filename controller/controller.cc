@@ -217,6 +217,7 @@ std::optional<Controller::Requests> Controller::OnHealthReported(BrokerId broker
   const bool is_first = context_.unreported.erase(broker) > 0;
   const bool has_less_damage = !std::ranges::includes(health.damaged, known.damaged);
   const bool has_scrubbed = health.scrubbed && !health.scrubbed->empty() && health.scrubbed != known.scrubbed;
+  const bool has_other_tables = health.without_table != known.without_table;
   known = std::move(health);
 
   bool has_changed = false;
@@ -225,7 +226,7 @@ std::optional<Controller::Requests> Controller::OnHealthReported(BrokerId broker
     has_changed |= giving_way_.ReplaceUnfit({partition, broker});
   for (const auto& [partition, epoch] : known.to_copy_again)
     has_changed |= giving_way_.LetCopyAgain({partition, broker}, epoch);
-  if ((is_first || has_less_damage || has_scrubbed) && context_.awaited.empty()) {
+  if ((is_first || has_less_damage || has_scrubbed || has_other_tables) && context_.awaited.empty()) {
     const size_t before = context_.reassignments.size();
     reassignments_.AdvanceAll();
     has_changed |= context_.reassignments.size() != before;

@@ -92,6 +92,7 @@ void Reassignments::Advance(const TopicPartition& partition) {
       MayEndReassignment(change, leadership->second) &&
       Elect(Election::kReassignment, partition, change.target, leadership->second, context_).has_value();
   if (!is_done || AwaitsSoundTarget(partition, change) || AwaitsScrub(partition, change)) return;
+  if (AwaitsTable(partition, change)) return;
   std::vector<Replica> added;
   for (const BrokerId broker : change.Adding())
     if (context_.StateOf(Replica{partition, broker}) == ReplicaState::kNew) added.push_back({partition, broker});
@@ -133,6 +134,15 @@ bool Reassignments::AwaitsScrub(const TopicPartition& partition, const Reassignm
   };
   const std::vector<BrokerId> to_scrub = change.ToScrub();
   return !to_scrub.empty() && std::ranges::none_of(to_scrub, vouches);
+}
+
+bool Reassignments::AwaitsTable(const TopicPartition& partition, const Reassignment& change) const {
+  const auto serves = [&](BrokerId broker) {
+    const auto health = context_.health.find(broker);
+    const bool lacks_table = health != context_.health.end() && health->second.without_table.contains(partition);
+    return !lacks_table && Contains(context_.leadership.at(partition).isr, broker);
+  };
+  return std::ranges::none_of(change.target, serves) && std::ranges::any_of(change.Removing(), serves);
 }
 
 void Reassignments::AdvanceAll() {

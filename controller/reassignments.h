@@ -27,6 +27,7 @@ class Reassignments {
   // Goes back to the replicas that the partition had before.
   ApiError Cancel(const TopicPartition& partition);
   // Ends those changes that MayEndReassignment allows, if a replica of the target can lead, and none may have damage.
+  // It waits while only replicas that it would delete have a table that serves.
   void Advance(const TopicPartition& partition);
   void AdvanceAll();
   // The broker has registered: it can delete the replicas that it lost while it was dead.
@@ -40,6 +41,7 @@ class Reassignments {
   // Returns true if a replica of the target has damage, or has not reported. Says so once.
   bool AwaitsSoundTarget(const TopicPartition& partition, const Reassignment& change);
   bool AwaitsScrub(const TopicPartition& partition, const Reassignment& change) const;
+  bool AwaitsTable(const TopicPartition& partition, const Reassignment& change) const;
   void Remove(const TopicPartition& partition, const std::vector<BrokerId>& brokers);
 
   ControllerContext& context_;

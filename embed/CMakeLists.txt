@@ -3,6 +3,7 @@ slipstream_folder(embed slipstream_settings slipstream_audit slipstream_descript
 add_subdirectory(replicas)
 add_subdirectory(records)
 add_subdirectory(table)
+add_subdirectory(node)
 add_subdirectory(c)
 
 foreach(library slipstream_embed slipstream_embed_replicas slipstream_embed_records)

@@ -221,6 +221,22 @@ void ClusterCore::ExpireSessions(TimePoint now) {
   }
 }
 
+// A process that registers again is alive behind a firewall, so its port counts only once.
+void ClusterCore::OnPortRefuses(BrokerId broker, bool was_open) {
+  const bool is_awaited = context().awaited.contains(broker);
+  const Registration* const known = Find(context().registrations, broker);
+  if (known == nullptr || !(is_awaited || (was_open && context().IsAlive(broker)))) return;
+  if (std::exchange(refusing_[broker], known->incarnation) == known->incarnation) return;
+
+  Notice(absl::StrCat("broker ", broker.value,
+                      context().shutting_down.contains(broker)
+                          ? " has stopped"
+                          : " refuses connections, so its process has ended: other brokers lead its partitions now"));
+  controller_.OnBrokerFailed(broker);
+  if (is_awaited && context().awaited.empty()) controller_.StopWaiting();
+  have_brokers_changed_ = true;
+}
+
 Delta ClusterCore::TakeDelta() {
   Delta delta;
   std::set<std::string> topics;

@@ -49,6 +49,7 @@ class ClusterCore {
                                                            const std::vector<absl::string_view>& pieces);
 
   absl::Status OnReport(uint64_t peer, absl::string_view bytes);  // in cluster_reports.cc
+  void OnPortRefuses(BrokerId broker, bool was_open);
   PartitionPlan CreateTopic(const WantedTopic& topic, bool validate_only = false);
   ApiError AlterTopic(const std::string& topic, const SettingChanges& changes);
   ApiError WidenTopic(const std::string& topic, int32_t partitions);
@@ -144,6 +145,7 @@ class ClusterCore {
   std::set<Replica> unfit_ = context().UnfitReplicas();
   BrokerSessions timeouts_;
   std::map<BrokerId, Session> sessions_;
+  std::map<BrokerId, Uuid> refusing_;   // the last process that was declared dead because of its port
   std::map<BrokerId, int64_t> offers_;  // tickets that nobody has used yet
   int64_t last_ticket_;
   std::set<BrokerId> ahead_;  // have seen a newer state than the stored one; reported already

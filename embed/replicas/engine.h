@@ -37,6 +37,7 @@ class Replicas::Engine final {
   EmbedderCalls& calls() { return *calls_; }
   BrokerId broker() const { return settings_.replicas.broker; }
   const TopicConfig& topic_defaults() const { return settings_.topics; }
+  const ClientConfig& client_config() const { return settings_.replicas.client; }  // for other brokers
   bool has_written_min_isr() const { return settings_.has_written_min_isr; }
   void SetWithoutController(bool is_without);  // for the counters of a member
   const std::vector<std::filesystem::path>& log_dirs() const { return settings_.logs.log_dirs; }

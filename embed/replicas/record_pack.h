@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "log/record/record_batch_writer.h"
@@ -33,6 +34,7 @@ class RecordPack {
   // Returns packs with the first and the second half of the records. `batch`: of Finish. REQUIRES: size() > 1.
   Halves Halve(ByteSpan batch);
   void Report(const Replicas::Status& status, int64_t first_offset) const;
+  Done TakeDone(size_t place) { return std::exchange(dones_[place], nullptr); }  // Report then skips that record
 
   size_t size() const { return dones_.size(); }
 

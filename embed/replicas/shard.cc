@@ -171,6 +171,7 @@ Replicas::Status ReplicaShard::Serve() {
 
 void ReplicaShard::ChangeRequests(RequestTable& requests) {
   requests.KeepOnly({ApiKey::kApiVersions, ApiKey::kFetch, ApiKey::kListOffsets, ApiKey::kOffsetForLeaderEpoch});
+  requests_ = &requests;
 }
 
 // With this error code clients look for another leader.

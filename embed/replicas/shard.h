@@ -82,6 +82,11 @@ class ReplicaShard final : private ClusterMembership {
 
   // For `work`.
   Status Serve();  // once
+  // Passes the data of each Envelope request to `handle`. Unless that fails, any thread must call `respond` once,
+  // within seconds. In shard_envelopes.cc.
+  using EnvelopeHandler =
+      std::function<absl::Status(ByteSpan data, std::function<void(std::vector<std::byte>)> respond)>;
+  void ServeEnvelopes(EnvelopeHandler handle);
   LedRequests& led() { return *led_; }
   ReplicaReads& reads() { return *reads_; }
   Status ExplainClosing(Status status) const;  // replaces an error that the closing of this shard has caused
@@ -126,6 +131,7 @@ class ReplicaShard final : private ClusterMembership {
   }
   Replicas::Replica Describe(const ReplicaManager::Replica& replica,
                              const std::map<TopicPartition, LogOffsets>& followed);
+  asio::awaitable<absl::Status> ServeEnvelope(const EnvelopeHandler& handle, ClientRequest& from);
   void ReportStart();
   asio::awaitable<Status> ReportOfflineLogDir(LogManager::OfflineDirectory offline);
   void ReportLeadersWithoutAddress();
@@ -151,6 +157,7 @@ class ReplicaShard final : private ClusterMembership {
   // The thread's, in the order of their creation.
   std::unique_ptr<IoQueue> queue_;
   std::unique_ptr<Broker> broker_;
+  RequestTable* requests_ = nullptr;  // of broker_
   std::unique_ptr<ReplicaManager> replicas_;
   const PartitionFetchers* fetchers_ = nullptr;  // of replicas_
   std::unique_ptr<TransactionChecks> checks_;

@@ -102,6 +102,10 @@ class Cluster final : public View {
   // Takes a member's report. `peer`: any number that tells you where to reply, such as a connection's. Each report
   // gets a reply, unless a later one of its member has arrived. kInvalidArgument: the bytes are no report.
   Status OnReport(uint64_t peer, std::span<const std::byte> report);
+  // Declares a broker dead without waiting for its session_timeout: its port refuses connections, so its process has
+  // ended. A wrong call costs an election, and no records; for each process only the first counts. `was_open`: you have
+  // reached that port before. Otherwise only a broker that has not reported since Load is declared dead.
+  Status OnPortRefuses(int32_t broker, bool was_open);
 
   // These take effect with the next change: confirm them to a client once that is stored. Status::kafka_error is the
   // code for Kafka's response. After Load, placing partitions is kUnavailable until all brokers have reported or are

@@ -23,7 +23,7 @@ STUBS = {
                             target_link_libraries(host PRIVATE slipstream::replicas)""",
 }
 OF_REPLICAS = {"log", "throttle", "session", "fetcher", "broker", "settings", "decisions", "embed_replicas", "embed_records", "embed_table",
-               "embed", "description", "audit"}
+               "embed_node", "embed", "description", "audit"}
 CLANG = ("-DCMAKE_CXX_COMPILER=clang++-22", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld-22")
 
 

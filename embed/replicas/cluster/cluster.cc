@@ -110,6 +110,13 @@ View::Status Cluster::OnReport(uint64_t peer, std::span<const std::byte> report)
   return engine_->Call([&](ClusterCore& core) { return ToStatus(core.OnReport(peer, AsText(report))); });
 }
 
+View::Status Cluster::OnPortRefuses(int32_t broker, bool was_open) {
+  return engine_->Call([&](ClusterCore& core) {
+    core.OnPortRefuses(BrokerId{broker}, was_open);
+    return Status();
+  });
+}
+
 View::Status Cluster::CreateTopic(const NewTopic& topic) {
   return engine_->Call([&](ClusterCore& core) {
     WantedTopic wanted{topic.name, topic.partitions, topic.replication_factor, ToTopicSettings(topic.settings)};

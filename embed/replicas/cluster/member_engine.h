@@ -35,6 +35,8 @@ class MemberEngine final : public ViewSource {
   Status Close();
 
   Replicas& replicas() { return *replicas_; }
+  Replicas::Engine& engine() { return *replicas_->engine_; }
+  bool IsInCallback();
   embedded::MemberPhase phase() const;
   Status Apply(absl::string_view bytes);
   void ReportNow();
@@ -43,14 +45,12 @@ class MemberEngine final : public ViewSource {
  private:
   using SteadyClock = std::chrono::steady_clock;
 
-  Replicas::Engine& engine() { return *replicas_->engine_; }
   Replicas::Options WithCallbacks(Replicas::Options options);
   absl::Status OpenSeenState(const Replicas::Options& options);
   // Calls `change(core)` under the lock, and wakes the threads. After an exception the member ends.
   void ChangeCore(const auto& change);
   void RunUntilEnd(void (MemberEngine::*loop)());
-  void End(absl::string_view why);  // so that the controller declares this broker dead
-  bool IsInCallback();
+  void End(absl::string_view why);     // so that the controller declares this broker dead
   void Warn(const std::string& text);  // unless it was said in the last minute
   void WatchController();              // REQUIRES: the mutex is held
 
