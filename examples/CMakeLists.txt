@@ -11,8 +11,7 @@ target_link_libraries(keep_counts PRIVATE slipstream::state)
 add_executable(write_records write_records.cc)
 target_link_libraries(write_records PRIVATE slipstream::slipstream)
 
-add_executable(key_value key-value/broker.cc key-value/commands.cc key-value/connection.cc key-value/controller.cc
-  key-value/main.cc key-value/piece_store.cc key-value/values.cc)
+add_executable(key_value key-value/commands.cc key-value/connection.cc key-value/main.cc key-value/values.cc)
 target_link_libraries(key_value PRIVATE slipstream::replicas)
 if(slipstream_table_rocksdb_FOUND)
   target_link_libraries(key_value PRIVATE slipstream::table_rocksdb)

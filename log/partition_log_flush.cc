@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <exception>
+#include <functional>
 #include <ranges>
 #include <utility>
 
@@ -458,7 +459,7 @@ asio::awaitable<absl::Status> PartitionLog::FlushUntil(IoQueue& queue, Offset of
       co_await FlushEnded();
       continue;
     }
-    const absl::Status flushed = co_await (this->*flush)(queue);
+    const absl::Status flushed = co_await std::invoke(flush, this, queue);
     if (!flushed.ok()) co_return flushed;
   }
 }

@@ -1,5 +1,7 @@
 #include "broker/partition/background_flush.h"
 
+#include <functional>
+
 namespace slipstream {
 namespace {
 
@@ -22,7 +24,7 @@ asio::awaitable<absl::Status> UntilLeaving(HostedPartition& partition, IoQueue& 
                                            asio::awaitable<absl::Status> (PartitionLog::*flush)(IoQueue&)) {
   if (partition.leaving || partition.log.is_flushing()) co_return absl::OkStatus();
   UseUntilLeaving use(partition);
-  const absl::Status flushed = co_await (partition.log.*flush)(queue);
+  const absl::Status flushed = co_await std::invoke(flush, partition.log, queue);
   if (absl::IsAborted(flushed)) co_return absl::OkStatus();
   co_return flushed;
 }

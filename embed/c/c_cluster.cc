@@ -1,13 +1,10 @@
 // The functions of slipstream/c/cluster.h.
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
 #include <memory>
-#include <set>
 
-#include "embed/c/c_types.h"
+#include "embed/c/cluster_types.h"
 #include "embed/c/view_handle.h"
-#include "session/wire/kafka_error.h"
 #include "slipstream/cluster.h"
 
 struct slipstream_cluster {
@@ -19,21 +16,12 @@ struct slipstream_cluster {
 namespace slipstream::c {
 namespace {
 
-using controller::Cluster;
-
 Cluster& ClusterOf(slipstream_cluster* handle) { return *NeedOwn(handle, "cluster").cluster; }
 
 Cluster::Time ReadTime(int64_t now_ms) {
   constexpr int64_t kMax = int64_t{1} << 42;  // 139 years; twice that still fits into nanoseconds
   if (now_ms < 0 || now_ms > kMax) RefuseArgument(absl::StrCat("now_ms is ", now_ms, ", but must be 0 to ", kMax));
   return Cluster::Time(std::chrono::milliseconds(now_ms));
-}
-
-Cluster::Settings ReadSettings(const slipstream_setting* settings, size_t count, const char* name) {
-  Cluster::Settings read;
-  for (const slipstream_setting& setting : ReadArray(settings, count, name))
-    read[ReadText(setting.name, "a setting's name")] = ReadText(setting.value, "a setting's value");
-  return read;
 }
 
 Cluster::Options ReadClusterOptions(const slipstream_cluster_options& given) {
@@ -44,43 +32,6 @@ Cluster::Options ReadClusterOptions(const slipstream_cluster_options& given) {
     options.session_timeout = ReadDuration(given.session_timeout_ms, "session_timeout_ms");
   if (given.piece_bytes_max != 0) options.piece_bytes_max = given.piece_bytes_max;
   return options;
-}
-
-Cluster::NewTopic ReadNewTopic(const slipstream_new_topic& given) {
-  CheckFlags(given.flags, SLIPSTREAM_VALIDATE_ONLY, "topic");
-  const int32_t factor = given.replication_factor;
-  if (factor < -1 || factor > SLIPSTREAM_REPLICAS_MAX)
-    throw Failure{SLIPSTREAM_INVALID_ARGUMENT, static_cast<int32_t>(KafkaError::kInvalidReplicationFactor),
-                  absl::StrCat("replication_factor is ", factor, ", but must be 1 to ", SLIPSTREAM_REPLICAS_MAX)};
-
-  Cluster::NewTopic topic;
-  topic.name = ReadText(given.name, "name");
-  topic.settings = ReadSettings(given.settings, given.setting_count, "settings");
-  topic.validate_only = (given.flags & SLIPSTREAM_VALIDATE_ONLY) != 0;
-  if (given.partitions != 0) topic.partitions = given.partitions;
-  if (factor != 0) topic.replication_factor = static_cast<int16_t>(factor);
-  for (const slipstream_ids& ids : ReadArray(given.replicas, given.replicas_count, "replicas"))
-    topic.replicas.push_back(ReadIds(ids, "replicas"));
-  return topic;
-}
-
-Cluster::Adoption ReadAdoption(const slipstream_adoption& given) {
-  CheckFlags(given.flags, SLIPSTREAM_VALIDATE_ONLY, "adoption");
-  const std::span brokers = ReadArray(given.brokers, given.broker_count, "brokers");
-  Cluster::Adoption adoption{.brokers = {brokers.begin(), brokers.end()},
-                             .validate_only = (given.flags & SLIPSTREAM_VALIDATE_ONLY) != 0};
-  for (const slipstream_topic_from& from : ReadArray(given.topics_from, given.topics_from_count, "topics_from"))
-    adoption.topics_from[ReadText(from.topic, "a topic of topics_from")] = from.broker_id;
-  return adoption;
-}
-
-// During a reassignment a slipstream_state must hold the old and the new replicas.
-void CheckThatReplicasFit(const Cluster& cluster, const Replicas::Partition& name, const std::vector<int32_t>& wanted) {
-  Cluster::Partition partition;
-  if (!cluster.DescribePartition(name, partition).ok()) return;
-  std::set<int32_t> all(wanted.begin(), wanted.end());
-  all.insert(partition.state.replicas.begin(), partition.state.replicas.end());
-  ShowIds({all.begin(), all.end()});
 }
 
 template <class Struct>
@@ -130,6 +81,11 @@ slipstream_code slipstream_cluster_view(slipstream_cluster* cluster, const slips
 slipstream_code slipstream_cluster_on_report(slipstream_cluster* cluster, uint64_t peer, const void* report,
                                              size_t length, slipstream_error* error) {
   return Call(error, [&] { Check(ClusterOf(cluster).OnReport(peer, ReadBytes(report, length, "report"))); });
+}
+
+slipstream_code slipstream_cluster_on_port_refuses(slipstream_cluster* cluster, int32_t broker_id, bool was_open,
+                                                   slipstream_error* error) {
+  return Call(error, [&] { Check(ClusterOf(cluster).OnPortRefuses(broker_id, was_open)); });
 }
 
 slipstream_code slipstream_cluster_take_change(slipstream_cluster* cluster, int64_t now_ms,
@@ -189,11 +145,7 @@ slipstream_code slipstream_cluster_alter_topic(slipstream_cluster* cluster, cons
                                                const slipstream_setting* settings, size_t setting_count,
                                                slipstream_error* error) {
   return Call(error, [&] {
-    Cluster::SettingChanges changes;
-    for (const slipstream_setting& setting : ReadArray(settings, setting_count, "settings"))
-      changes[ReadText(setting.name, "a setting's name")] =
-          setting.value == nullptr ? std::nullopt : std::optional<std::string>(setting.value);
-    Check(ClusterOf(cluster).AlterTopic(ReadText(topic, "topic"), changes));
+    Check(ClusterOf(cluster).AlterTopic(ReadText(topic, "topic"), ReadSettingChanges(settings, setting_count)));
   });
 }
 
@@ -211,21 +163,13 @@ slipstream_code slipstream_cluster_reassign(slipstream_cluster* cluster, const s
                                             const slipstream_ids* replicas, int64_t throttle, slipstream_error* error) {
   return Call(error, [&] {
     const Replicas::Partition name = ReadPartition(partition);
-    const std::vector<int32_t> wanted = ReadIds(Need(replicas, "replicas"), "replicas");
-    CheckThatReplicasFit(ClusterOf(cluster), name, wanted);
-    Check(ClusterOf(cluster).Reassign(name, wanted, throttle));
+    Check(ClusterOf(cluster).Reassign(name, ReadNewReplicas(ClusterOf(cluster), name, replicas), throttle));
   });
 }
 
 slipstream_code slipstream_cluster_elect(slipstream_cluster* cluster, const slipstream_partition* partition,
                                          int32_t election, slipstream_error* error) {
-  return Call(error, [&] {
-    const bool is_unclean = election == SLIPSTREAM_ELECT_UNCLEAN;
-    if (!is_unclean && election != SLIPSTREAM_ELECT_PREFERRED)
-      RefuseArgument(absl::StrCat("election is ", election, ", but must be one of SLIPSTREAM_ELECT_*"));
-    Check(ClusterOf(cluster).Elect(ReadPartition(partition),
-                                   is_unclean ? Cluster::Election::kUnclean : Cluster::Election::kPreferred));
-  });
+  return Call(error, [&] { Check(ClusterOf(cluster).Elect(ReadPartition(partition), ReadElection(election))); });
 }
 
 slipstream_code slipstream_cluster_adopt(slipstream_cluster* cluster, const slipstream_adoption* adoption,
@@ -234,19 +178,7 @@ slipstream_code slipstream_cluster_adopt(slipstream_cluster* cluster, const slip
     NeedResult(list, "list");
     std::vector<Cluster::Adopted> partitions;
     Check(ClusterOf(cluster).Adopt(ReadAdoption(ReadStruct(adoption, "adoption")), partitions));
-
-    auto owner = std::make_unique<AllocatedList<slipstream_adopted_list, PlainItem<slipstream_adopted>>>();
-    for (const Cluster::Adopted& adopted : partitions) {
-      slipstream_adopted& shown = owner->Add().shown;
-      shown = {.size = sizeof shown,
-               .most_complete = adopted.most_complete,
-               .log_end = adopted.log_end,
-               .partition = ShowPartition(adopted.partition.topic, adopted.partition.index),
-               .replicas = ShowIds(adopted.replicas),
-               .set_aside = ShowIds(adopted.set_aside)};
-      std::ranges::copy(adopted.topic_id, shown.topic_id);
-    }
-    *list = owner.release()->shown();
+    *list = ShowAdopted(partitions);
   });
 }
 

@@ -22,25 +22,15 @@ slipstream_code CallTable(slipstream_table* table, slipstream_error* error, cons
   return Call(error, [&] { NeedOwn(table, "table").shared->Use(work); });
 }
 
-std::string_view ReadKey(const void* bytes, size_t length, const char* name) {
-  const std::span<const char> key = ReadArray(static_cast<const char*>(bytes), length, name);
-  return {key.data(), key.size()};
-}
-
 // `read(table, key, value)` is a Get or a Peek.
 slipstream_code ReadValue(slipstream_table* table, const char* key, size_t key_length, slipstream_bytes** value,
                           slipstream_error* error, const auto& read) {
-  struct Value final : Allocated<slipstream_bytes> {
-    OptionalValue bytes;
-  };
   if (value != nullptr) *value = nullptr;
   return CallTable(table, error, [&](const Table& open, EventQueue&) {
     Need(value, "value");
-    auto owner = std::make_unique<Value>();
-    Check(read(open, ReadKey(key, key_length, "key"), owner->bytes));
-    if (!owner->bytes) return;
-    *owner->shown() = {owner->bytes->data(), owner->bytes->size()};
-    *value = owner.release()->shown();
+    OptionalValue found;
+    Check(read(open, ReadKey(key, key_length, "key"), found));
+    *value = ShowValue(std::move(found));
   });
 }
 

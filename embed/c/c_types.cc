@@ -111,6 +111,17 @@ slipstream_batches* ShowBatches(Follower::Records records) {
   return owner.release()->shown();
 }
 
+slipstream_bytes* ShowValue(std::optional<std::string> value) {
+  struct Value final : Allocated<slipstream_bytes> {
+    std::string bytes;
+  };
+  if (!value) return nullptr;
+  auto owner = std::make_unique<Value>();
+  owner->bytes = *std::move(value);
+  *owner->shown() = {owner->bytes.data(), owner->bytes.size()};
+  return owner.release()->shown();
+}
+
 slipstream_text_list* ShowTexts(std::vector<std::string> texts) {
   struct Texts final : Allocated<slipstream_text_list> {
     std::vector<std::string> texts;

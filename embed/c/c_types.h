@@ -20,6 +20,9 @@ std::span<const Element> ReadArray(const Element* first, size_t count, const cha
 inline std::span<const std::byte> ReadBytes(const void* bytes, size_t length, const char* name) {
   return ReadArray(static_cast<const std::byte*>(bytes), length, name);
 }
+inline std::string_view ReadKey(const void* bytes, size_t length, const char* name) {
+  return std::string_view(ReadArray(static_cast<const char*>(bytes), length, name));
+}
 Replicas::Partition ReadPartition(const slipstream_partition* partition);
 Replicas::TopicId ReadTopicId(const uint8_t* topic_id);
 std::chrono::milliseconds ReadDuration(int32_t milliseconds, const char* name);
@@ -33,5 +36,6 @@ slipstream_ids ShowIds(const std::vector<int32_t>& ids);  // throws if they are 
 slipstream_state ShowState(const Replicas::State& state);
 slipstream_batches* ShowBatches(Follower::Records records);       // for slipstream_free
 slipstream_text_list* ShowTexts(std::vector<std::string> texts);  // likewise
+slipstream_bytes* ShowValue(std::optional<std::string> value);    // likewise; NULL for nullopt
 
 }  // namespace slipstream::c

@@ -8,18 +8,33 @@ static inline slipstream_code append_bytes(slipstream_replicas* replicas, const 
   return slipstream_replicas_append(replicas, request, batch, length, transactional_id, error);
 }
 
-// Takes the parts of a record one by one: Go would have to pin what a struct points to.
-static inline slipstream_code append_record(slipstream_replicas* replicas, const slipstream_append_request* request,
-                                            int64_t timestamp, const char* key, size_t key_length, const char* value,
+// The next three take the parts of a record one by one: Go would have to pin what a struct points to.
+static inline slipstream_record make_record(int64_t timestamp, const char* key, size_t key_length, const char* value,
                                             size_t value_length, const slipstream_header* headers,
-                                            uint32_t header_count, slipstream_error* error) {
+                                            uint32_t header_count) {
   const slipstream_record record = {.size = sizeof record,
                                     .header_count = header_count,
                                     .headers = headers,
                                     .timestamp = timestamp,
                                     .key = {key, key_length},
                                     .value = {value, value_length}};
+  return record;
+}
+
+static inline slipstream_code append_record(slipstream_replicas* replicas, const slipstream_append_request* request,
+                                            int64_t timestamp, const char* key, size_t key_length, const char* value,
+                                            size_t value_length, const slipstream_header* headers,
+                                            uint32_t header_count, slipstream_error* error) {
+  const slipstream_record record = make_record(timestamp, key, key_length, value, value_length, headers, header_count);
   return slipstream_replicas_append_records(replicas, request, &record, 1, error);
+}
+
+static inline slipstream_code append_to_node(slipstream_node* node, uint64_t tag, const slipstream_partition* partition,
+                                             int64_t timestamp, const char* key, size_t key_length, const char* value,
+                                             size_t value_length, const slipstream_header* headers,
+                                             uint32_t header_count, int32_t timeout_ms, slipstream_error* error) {
+  const slipstream_record record = make_record(timestamp, key, key_length, value, value_length, headers, header_count);
+  return slipstream_node_begin_append(node, tag, partition, &record, timeout_ms, error);
 }
 
 static inline slipstream_code read_bytes(const char* batches, size_t length, int64_t from,

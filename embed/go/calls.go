@@ -88,7 +88,7 @@ func (c *calls) requestAll(tag C.uint64_t, count int, start func(*C.slipstream_e
 // awaitEvents does the same for a start that may use another handle.
 func (c *calls) awaitEvents(tag C.uint64_t, count int, start func() error, take func(int, *C.slipstream_event)) error {
 	w := c.addWaiter(tag, count)
-	defer spareWaiters.Put(w)
+	defer w.free()
 	if err := start(); err != nil {
 		c.removeWaiter(tag)
 		return err
@@ -98,9 +98,13 @@ func (c *calls) awaitEvents(tag C.uint64_t, count int, start func() error, take 
 	for i, event := range w.events {
 		take(i, event)
 	}
-	C.slipstream_events_free(unsafe.SliceData(w.events), C.size_t(count))
-	clear(w.events)
 	return nil
+}
+
+func (w *waiter) free() {
+	C.slipstream_events_free(unsafe.SliceData(w.events), C.size_t(len(w.events)))
+	clear(w.events)
+	spareWaiters.Put(w)
 }
 
 func (c *calls) addWaiter(tag C.uint64_t, count int) *waiter {

@@ -82,6 +82,13 @@ func (c *Cluster) OnReport(peer uint64, report []byte) error {
 	})
 }
 
+// OnPortRefuses declares a broker dead at once, because its port refuses connections. wasOpen: you have reached it before.
+func (c *Cluster) OnPortRefuses(broker int32, wasOpen bool) error {
+	return c.call(func(e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_cluster_on_port_refuses(c.handle, C.int32_t(broker), C.bool(wasOpen), e)
+	})
+}
+
 // Piece is an entry of the store. To append it, do this atomically and durably: check that the last number in the store is
 // Number - 1 (0 if it is empty), and add the piece. That check stops a controller that was replaced.
 type Piece struct {
@@ -154,6 +161,12 @@ type NewTopic struct {
 
 // CreateTopic takes effect with the next change, as the other calls about topics do. Confirm it to a client once that is stored.
 func (c *Cluster) CreateTopic(topic NewTopic) error {
+	return topic.pass(&c.calls, func(given *C.slipstream_new_topic, e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_cluster_create_topic(c.handle, given, e)
+	})
+}
+
+func (topic NewTopic) pass(c *calls, function func(*C.slipstream_new_topic, *C.slipstream_error) C.slipstream_code) error {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
 	settings, err := topic.Settings.toC(&pinner)
@@ -170,13 +183,17 @@ func (c *Cluster) CreateTopic(topic NewTopic) error {
 		partitions: C.int32_t(topic.Partitions), replication_factor: C.int32_t(topic.ReplicationFactor),
 		settings: settings, setting_count: C.size_t(len(topic.Settings)), replicas: pinnedArray(replicas, &pinner), replicas_count: C.size_t(len(replicas)),
 	}
-	return c.callFor(Partition{Topic: topic.Name}, func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_cluster_create_topic(c.handle, &given, e)
-	})
+	return c.callFor(Partition{Topic: topic.Name}, func(e *C.slipstream_error) C.slipstream_code { return function(&given, e) })
 }
 
 // AlterTopic gives a topic the settings in set, and takes those in reset back to their defaults. It keeps all others.
 func (c *Cluster) AlterTopic(topic string, set Settings, reset ...string) error {
+	return passChanges(&c.calls, topic, set, reset, func(changes *C.slipstream_setting, count C.size_t, e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_cluster_alter_topic(c.handle, cString(topic), changes, count, e)
+	})
+}
+
+func passChanges(c *calls, topic string, set Settings, reset []string, function func(*C.slipstream_setting, C.size_t, *C.slipstream_error) C.slipstream_code) error {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
 	first, err := set.toC(&pinner)
@@ -188,7 +205,7 @@ func (c *Cluster) AlterTopic(topic string, set Settings, reset ...string) error 
 		changes = append(changes, C.slipstream_setting{name: pinnedString(name, &pinner)})
 	}
 	return c.callFor(Partition{Topic: topic}, func(e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_cluster_alter_topic(c.handle, cString(topic), unsafe.SliceData(changes), C.size_t(len(changes)), e)
+		return function(unsafe.SliceData(changes), C.size_t(len(changes)), e)
 	})
 }
 
@@ -252,6 +269,12 @@ type Adopted struct {
 // have stopped leading and have reported: call it again, at least once in each SessionTimeout. Other brokers set their logs aside
 // when they return. Each topic gets settings that keep all records, until AlterTopic names them.
 func (c *Cluster) Adopt(adoption Adoption) ([]Adopted, error) {
+	return adoption.pass(&c.calls, func(given *C.slipstream_adoption, list **C.slipstream_adopted_list, e *C.slipstream_error) C.slipstream_code {
+		return C.slipstream_cluster_adopt(c.handle, given, list, e)
+	})
+}
+
+func (adoption Adoption) pass(c *calls, function func(*C.slipstream_adoption, **C.slipstream_adopted_list, *C.slipstream_error) C.slipstream_code) ([]Adopted, error) {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
 	var from []C.slipstream_topic_from
@@ -268,8 +291,8 @@ func (c *Cluster) Adopt(adoption Adoption) ([]Adopted, error) {
 		brokers: (*C.int32_t)(pinnedArray(brokers, &pinner)), broker_count: C.size_t(len(brokers)),
 		topics_from: pinnedArray(from, &pinner), topics_from_count: C.size_t(len(from)),
 	}
-	return resultOf(&c.calls, func(list **C.slipstream_adopted_list, e *C.slipstream_error) C.slipstream_code {
-		return C.slipstream_cluster_adopt(c.handle, &given, list, e)
+	return resultOf(c, func(list **C.slipstream_adopted_list, e *C.slipstream_error) C.slipstream_code {
+		return function(&given, list, e)
 	}, func(list *C.slipstream_adopted_list) []Adopted {
 		return listFromC(list.items, list.count, func(one *C.slipstream_adopted) Adopted {
 			return Adopted{

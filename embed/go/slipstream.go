@@ -1,5 +1,5 @@
-// Package slipstream lets a broker in Go lead and follow Kafka partitions, with the C interface of Slipstream.
-// Begin with Cluster, which is the controller, and Member, which has the Replicas of one broker. A Follower copies topics.
+// Package slipstream replicates logs and tables, with the C interface of Slipstream. Begin with Node, which is one node of a service.
+// For a broker of your own, Cluster is the controller, and a Member has the Replicas of one broker. A Follower copies topics.
 // The C headers say what each function promises. It needs cgo, and pkg-config must know the library.
 // It links the archive, or with the build tag slipstream_shared the shared library.
 //
@@ -60,6 +60,25 @@ type Error struct {
 }
 
 func (e *Error) Error() string { return e.Message }
+
+// Is lets errors.Is compare an error with those below.
+func (e *Error) Is(target error) bool { return target == kinds[e.Code] }
+
+// The kinds of failure, for errors.Is.
+var (
+	ErrInvalidArgument = errors.New("invalid argument")
+	ErrUnavailable     = errors.New("unavailable") // of a Node's write: it is not stored, and may work later
+	ErrRefused         = errors.New("refused")
+	ErrNotFound        = errors.New("not found")
+	ErrOutOfRange      = errors.New("out of range")
+	ErrOutcomeUnknown  = errors.New("outcome unknown") // the code Timeout: the write may be stored, now or later
+	ErrClosed          = errors.New("closed")
+)
+
+var kinds = map[Code]error{
+	InvalidArgument: ErrInvalidArgument, Unavailable: ErrUnavailable, Refused: ErrRefused, NotFound: ErrNotFound,
+	OutOfRange: ErrOutOfRange, Timeout: ErrOutcomeUnknown, Closed: ErrClosed,
+}
 
 // KafkaError returns the error code for a response; 0 for nil.
 func KafkaError(err error) int16 {

@@ -77,12 +77,14 @@ func (t *Table) Scan(keys KeyRange, timeout time.Duration) ([]Entry, error) {
 func (t *Table) Peek(key []byte) ([]byte, error) {
 	return resultOf(&t.calls, func(value **C.slipstream_bytes, e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_table_peek(t.handle, charsOf(key), C.size_t(len(key)), value, e)
-	}, func(value *C.slipstream_bytes) []byte {
-		if value == nil {
-			return nil
-		}
-		return bytesFromC(*value)
-	})
+	}, valueFromC)
+}
+
+func valueFromC(value *C.slipstream_bytes) []byte {
+	if value == nil {
+		return nil
+	}
+	return bytesFromC(*value)
 }
 
 // KeyRange selects the entries of a scan. Its zero value selects all.
@@ -92,6 +94,14 @@ type KeyRange struct {
 	Limit  int    // the most entries; 0: all
 }
 
+func (keys KeyRange) toC(pinner *runtime.Pinner) C.slipstream_key_range {
+	return C.slipstream_key_range{
+		size: C.sizeof_slipstream_key_range, limit: C.uint32_t(min(max(0, keys.Limit), math.MaxInt32)),
+		// Copies, because cgo checks the whole allocation that a field points to.
+		prefix: bytesToC(slices.Clone(keys.Prefix), pinner), start: bytesToC(slices.Clone(keys.Start), pinner),
+	}
+}
+
 // Entry is a key with its value.
 type Entry struct{ Key, Value []byte }
 
@@ -99,11 +109,7 @@ type Entry struct{ Key, Value []byte }
 func (t *Table) PeekScan(keys KeyRange) ([]Entry, error) {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
-	c := C.slipstream_key_range{
-		size: C.sizeof_slipstream_key_range, limit: C.uint32_t(min(max(0, keys.Limit), math.MaxInt32)),
-		// Copies, because cgo checks the whole allocation that a field points to.
-		prefix: bytesToC(slices.Clone(keys.Prefix), &pinner), start: bytesToC(slices.Clone(keys.Start), &pinner),
-	}
+	c := keys.toC(&pinner)
 	return resultOf(&t.calls, func(list **C.slipstream_entry_list, e *C.slipstream_error) C.slipstream_code {
 		return C.slipstream_table_peek_scan(t.handle, &c, list, e)
 	}, func(list *C.slipstream_entry_list) []Entry {

@@ -127,8 +127,8 @@ Node::Transaction::Transaction(Node& node, const Partition& table, Timeout timeo
     : state_(std::make_shared<node::TransactionState>(*node.engine_, table, timeout)) {}
 
 Node::Value Node::Transaction::Get(std::string_view key) {
-  if (std::optional<Value> known = state_->GetHere(key)) return *std::move(known);
   Value value;
+  if (TryGet(key, value)) return value;
   state_->Fail(WaitForResult(state_->engine(), value, [&](auto done) { state_->GetFromLeader(key, std::move(done)); }));
   return value;
 }
@@ -141,6 +141,13 @@ void Node::Transaction::Get(std::string_view key, std::function<void(const Statu
   });
 }
 
+bool Node::Transaction::TryGet(std::string_view key, Value& value) {
+  std::optional<Value> known = state_->GetHere(key);
+  if (known) value = *std::move(known);
+  return known.has_value();
+}
+
+Node::Status Node::Transaction::status() const { return state_->error(); }
 void Node::Transaction::Put(std::string_view key, std::string_view value) { state_->Set(key, value); }
 void Node::Transaction::Delete(std::string_view key) { state_->Set(key, std::nullopt); }
 void Node::Transaction::DropWrites() { state_->DropWrites(); }
@@ -206,5 +213,6 @@ std::string Node::Metrics() const {
 
 const controller::View& Node::cluster() const { return engine_->cluster(); }
 const Replicas& Node::replicas() const { return engine_->replicas(); }
+std::shared_ptr<const Table> Node::table(const Partition& partition) const { return engine_->FindTable(partition); }
 
 }  // namespace slipstream

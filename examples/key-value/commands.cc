@@ -4,8 +4,12 @@
 #include <limits>
 #include <sstream>
 
+#include "values.h"
+
 namespace key_value {
 namespace {
+
+using Cluster = Node::Cluster;
 
 std::string JoinIds(const std::vector<int32_t>& ids) {
   std::string list;
@@ -29,18 +33,20 @@ Cluster::Settings SettingsOfTopic() { return {{"cleanup.policy", "compact"}, {"s
 
 Message NoIds(const std::string& text) { return {kFailed, "'" + text + "' is no list of node ids, such as 1,2,4"}; }
 
-Message Create(Cluster& cluster, const Message& /*arguments*/) {
-  return ToResponse(cluster.CreateTopic({.name = kPartition.topic, .settings = SettingsOfTopic()}));
+Message Create(Node& node, const Call& /*call*/) {
+  return ToResponse(node.CreateTopic({.name = kValues.topic, .settings = SettingsOfTopic()}, kCallTimeout));
 }
 
-Message DescribeCluster(Cluster& cluster, const Message& /*arguments*/) {
-  std::string lines;
-  for (const Cluster::Broker& broker : cluster.brokers())
+Message DescribeCluster(Node& node, const Call& /*call*/) {
+  const Node::Health health = node.health();
+  if (health.controller < 0) return {kRetry, health.problems.back()};
+  std::string lines = "node " + std::to_string(health.controller) + " is the controller\n";
+  for (const Cluster::Broker& broker : node.cluster().brokers())
     lines += "node " + std::to_string(broker.id) + " at " + broker.client_address +
              (broker.is_alive ? " is alive\n" : " is dead\n");
 
   Cluster::Partition partition;
-  if (!cluster.DescribePartition(kPartition, partition).ok())
+  if (!node.cluster().DescribePartition(kValues, partition).ok())
     return {kDone, lines + "there is no topic; run create for a new service, or adopt if the store is lost\n"};
   const Replicas::State& state = partition.state;
   lines += "leader " + (state.leader < 0 ? "none" : std::to_string(state.leader));
@@ -50,31 +56,41 @@ Message DescribeCluster(Cluster& cluster, const Message& /*arguments*/) {
   return {kDone, lines + "\n"};
 }
 
-Message Reassign(Cluster& cluster, const Message& arguments) {
-  const std::optional<std::vector<int32_t>> ids = ParseIds(arguments[0]);
-  if (!ids) return NoIds(arguments[0]);
-  return ToResponse(cluster.Reassign(kPartition, *ids));
+Message DescribeNode(Node& node, const Call& /*call*/) {
+  const Node::Health health = node.health();
+  std::string line = health.is_ready ? "ready" : "not ready";
+  for (const Replicas::Stored& log : node.replicas().stored()) line += ", log ends at " + std::to_string(log.log_end);
+  if (const auto table = node.table(kValues); table != nullptr && table->progress().status.ok())
+    line += ", table at " + std::to_string(table->progress().next_offset);
+  for (const std::string& problem : health.problems) line += "\n  " + problem;
+  return {kDone, line + "\n"};
 }
 
-Message Elect(Cluster& cluster, const Message& arguments) {
-  if (arguments[0] == "preferred") return ToResponse(cluster.Elect(kPartition, Cluster::Election::kPreferred));
-  if (arguments[0] == "unclean") return ToResponse(cluster.Elect(kPartition, Cluster::Election::kUnclean));
-  return {kFailed, "'" + arguments[0] + "' is neither preferred nor unclean"};
+Message Reassign(Node& node, const Call& call) {
+  const std::optional<std::vector<int32_t>> ids = ParseIds(call.arguments[0]);
+  return ids ? ToResponse(node.Reassign(kValues, *ids, /*throttle=*/-1, kCallTimeout)) : NoIds(call.arguments[0]);
 }
 
-// The client repeats the command until all nodes have reported their logs.
+Message Elect(Node& node, const Call& call) {
+  const std::string& kind = call.arguments[0];
+  if (kind != "preferred" && kind != "unclean") return {kFailed, "'" + kind + "' is neither preferred nor unclean"};
+  return ToResponse(node.Elect(kValues, kind == "unclean" ? Cluster::Election::kUnclean : Cluster::Election::kPreferred,
+                               kCallTimeout));
+}
+
 template <bool kOnlyShows>
-Message Adopt(Cluster& cluster, const Message& arguments) {
+Message Adopt(Node& node, const Call& call) {
+  const Message& arguments = call.arguments;
   const std::optional<std::vector<int32_t>> ids = ParseIds(arguments[0]), from = ParseIds(arguments.back());
   if (!ids || !from) return NoIds(ids ? arguments.back() : arguments[0]);
   Cluster::Adoption adoption{.brokers = *ids, .validate_only = kOnlyShows};
-  if (arguments.size() > 1) adoption.topics_from[kPartition.topic] = from->front();
+  if (arguments.size() > 1) adoption.topics_from[kValues.topic] = from->front();
 
   std::vector<Cluster::Adopted> partitions;
-  Replicas::Status status = cluster.Adopt(adoption, partitions);
+  Node::Status status = node.Adopt(adoption, partitions, kCallTimeout);
   if (status.code == Replicas::Code::kRefused) status.message += ", which is FROM here";
   const Cluster::Settings settings = SettingsOfTopic();
-  if (status.ok() && !kOnlyShows) status = cluster.AlterTopic(kPartition.topic, {settings.begin(), settings.end()});
+  if (status.ok() && !kOnlyShows) status = node.AlterTopic(kValues.topic, {settings.begin(), settings.end()});
 
   std::string lines;
   for (const Cluster::Adopted& adopted : partitions)
@@ -84,54 +100,38 @@ Message Adopt(Cluster& cluster, const Message& arguments) {
   return ToResponse(status, lines);
 }
 
-void CompareAndSet(Broker& broker, RequestId id, const Message& arguments, const Respond& respond) {
-  const std::optional<std::string> expected = arguments.size() == 3 ? std::optional(arguments[1]) : std::nullopt;
-  broker.values().CompareAndSet(id, arguments[0], expected, arguments.back(), respond);
+Message CompareAndSet(Node& node, const Call& call) {
+  const Node::Value expected = call.arguments.size() == 3 ? Node::Value(call.arguments[1]) : std::nullopt;
+  return Write(node, call.id, call.arguments[0], call.arguments.back(), std::make_optional(expected));
 }
 
-std::string FirstOrEmpty(const Message& arguments) { return arguments.empty() ? "" : arguments[0]; }
+std::string FirstOrEmpty(const Call& call) { return call.arguments.empty() ? "" : call.arguments[0]; }
 
 }  // namespace
 
 const std::vector<Command>& AllCommands() {
   static const std::vector<Command> commands = {
       {"put", "KEY VALUE", 2, 2, "stores a value on at least two nodes",
-       [](Broker& broker, RequestId id, const Message& words, const Respond& respond) {
-         broker.values().Write(id, words[0], words[1], respond);
-       }},
+       [](Node& node, const Call& call) { return Write(node, call.id, call.arguments[0], call.arguments[1]); }},
       {"delete", "KEY", 1, 1, "deletes a key",
-       [](Broker& broker, RequestId id, const Message& words, const Respond& respond) {
-         broker.values().Write(id, words[0], std::nullopt, respond);
-       }},
+       [](Node& node, const Call& call) { return Write(node, call.id, call.arguments[0], std::nullopt); }},
       {"compare-and-set", "KEY [OLD] NEW", 2, 3, "stores NEW if the value is OLD; without OLD, if there is no such key",
        CompareAndSet},
       {"get", "KEY", 1, 1, "prints the newest value",
-       [](Broker& broker, RequestId, const Message& words, const Respond& respond) {
-         broker.values().Get(words[0], respond);
-       }},
+       [](Node& node, const Call& call) { return Get(node, call.arguments[0]); }},
       {"scan", "[PREFIX]", 0, 1, "prints the newest KEY=VALUE of each key that begins with PREFIX",
-       [](Broker& broker, RequestId, const Message& words, const Respond& respond) {
-         broker.values().Scan(FirstOrEmpty(words), respond);
-       }},
+       [](Node& node, const Call& call) { return Scan(node, FirstOrEmpty(call)); }},
       {"peek", "[PREFIX]", 0, 1, "as scan, from the first node that has a table; needs no leader, and may be stale",
-       [](Broker& broker, RequestId, const Message& words, const Respond& respond) {
-         respond(broker.values().ScanLocally(FirstOrEmpty(words)));
-       }},
-      {"nodes", "", 0, 0, "asks each node for its role, log and table; needs no controller",
-       [](Broker& broker, RequestId, const Message&, const Respond& respond) { respond(broker.Describe()); }},
+       [](Node& node, const Call& call) { return ScanLocally(node, FirstOrEmpty(call)); }},
+      {"nodes", "", 0, 0, "asks each node for its health, log and table; needs no controller", DescribeNode},
 
-      {"create", "", 0, 0, "creates the topic on three nodes; once, for a new service", {}, Create},
-      {"status", "", 0, 0, "prints what the controller knows", {}, DescribeCluster},
-      {"reassign", "ID,ID,ID", 1, 1, "moves the replicas to these nodes, the preferred leader first", {}, Reassign},
-      {"elect", "preferred|unclean", 1, 1, "changes the leader; unclean may lose acknowledged writes", {}, Elect},
-      {"adopt",
-       "ID,ID,ID [FROM]",
-       1,
-       2,
-       "rebuilds the store from these nodes' logs; if they exclude each other, keeps FROM's",
-       {},
-       Adopt<false>},
-      {"show-adopt", "ID,ID,ID [FROM]", 1, 2, "prints what adopt would do", {}, Adopt<true>},
+      {"create", "", 0, 0, "creates the topic on three nodes; once, for a new service", Create},
+      {"status", "", 0, 0, "prints what the controller has decided", DescribeCluster},
+      {"reassign", "ID,ID,ID", 1, 1, "moves the replicas to these nodes, the preferred leader first", Reassign},
+      {"elect", "preferred|unclean", 1, 1, "changes the leader; unclean may lose acknowledged writes", Elect},
+      {"adopt", "ID,ID,ID [FROM]", 1, 2,
+       "rebuilds the store from these nodes' logs; if they exclude each other, keeps FROM's", Adopt<false>},
+      {"show-adopt", "ID,ID,ID [FROM]", 1, 2, "prints what adopt would do", Adopt<true>},
   };
   return commands;
 }

@@ -1,19 +1,23 @@
 // The commands that clients and operators send to a node.
 #pragma once
 
-#include "broker.h"
-#include "controller.h"
+#include <optional>
+
+#include "service.h"
 
 namespace key_value {
 
-// Each has either `on_broker` or `on_controller`. Both get the arguments after the command's name.
+struct Call {
+  std::string id;
+  Message arguments;  // after the command's name
+};
+
 struct Command {
   std::string name;
   std::string arguments;  // for the help
   size_t arguments_min = 0, arguments_max = 0;
   std::string help;
-  std::function<void(Broker& broker, RequestId id, const Message& arguments, const Respond& respond)> on_broker = {};
-  std::function<Message(Cluster& cluster, const Message& arguments)> on_controller = {};
+  Message (*run)(Node& node, const Call& call) = nullptr;
 };
 
 const std::vector<Command>& AllCommands();

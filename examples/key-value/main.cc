@@ -2,15 +2,14 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
-#include <future>
 #include <map>
-#include <random>
 #include <set>
 #include <thread>
 
 #include "commands.h"
+#include "connection.h"
+#include "values.h"
 
 namespace key_value {
 namespace {
@@ -23,15 +22,16 @@ using Flags = std::map<std::string, std::string>;
 
 void PrintHelp() {
   std::printf(
-      "usage: key_value serve --id N [--data DIR] [--store DIR] [--table heap|rocksdb] [--nodes LIST]\n"
+      "usage: key_value serve --id N --data DIR [--controller N | --etcd URLS] [--table heap|rocksdb] [--nodes LIST]\n"
       "       key_value [--nodes LIST] [--timeout SECONDS] COMMAND\n\n"
       "  --nodes LIST       HOST:PORT of all nodes, with commas. A node also listens on PORT+1.\n"
       "                     Default: %s\n"
       "  --id N             the place of this node in that list, from 1\n"
-      "  --data DIR         this node's log and table; without it the node is only a controller\n"
-      "  --store DIR        the controller's store, which must exist; the same directory for all nodes that name one\n"
+      "  --data DIR         this node's log and table\n"
+      "  --controller N     the node that keeps the controller's state in its --data; default: 1\n"
+      "  --etcd URLS        keeps that state in etcd instead, so that any node can be the controller\n"
       "  --table KIND       where the node keeps its table; default: heap\n"
-      "  --timeout SECONDS  how long a command looks for the leader or the controller; default: 30\n\n"
+      "  --timeout SECONDS  how long a command tries; default: 30\n\n"
       "commands:\n",
       kDefaultNodes);
   for (const Command& command : AllCommands())
@@ -42,7 +42,7 @@ void PrintHelp() {
 
 // Separates the flags from the other words. All after "--" are words.
 Message ReadCommandLine(const Message& line, Flags& flags) {
-  const std::set<std::string> known = {"--nodes", "--id", "--data", "--store", "--table", "--timeout"};
+  const std::set<std::string> known = {"--nodes", "--id", "--data", "--controller", "--etcd", "--table", "--timeout"};
   Message words;
   for (auto word = line.begin(); word != line.end(); ++word) {
     if (*word == "--") {
@@ -72,92 +72,94 @@ std::vector<Address> ParseNodes(const std::string& list) {
   return nodes;
 }
 
-Table::Backend ChooseBackend(const std::string& kind) {
+slipstream::Table::Backend ChooseBackend(const std::string& kind) {
   if (kind == "heap") return {};
   if (kind != "rocksdb") RefuseUsage("--table is neither heap nor rocksdb");
 #ifdef WITH_ROCKSDB
-  return Table::OnRocksDb();
+  return slipstream::Table::OnRocksDb();
 #else
   RefuseUsage("this program was built without RocksDB");
 #endif
 }
 
-Message Execute(const Message& request, Broker* broker, Controller& controller) {
-  RequestId id = -1;
-  std::from_chars(request[0].data(), request[0].data() + request[0].size(), id);
+Message Execute(const Message& request, Node& node) {
   const Message words(request.begin() + 1, request.end());
   const Command* const command = FindCommand(words);
-  if (id < 0 || command == nullptr) return {kFailed, "this node has no such command"};
-
-  const Message arguments(words.begin() + 1, words.end());
-  if (command->on_controller)
-    return controller.Execute([&](Cluster& cluster) { return command->on_controller(cluster, arguments); });
-  if (broker == nullptr) return {kOtherNode, "this node has no data"};
-
-  // The connection's thread sends the response, so that a slow client holds up no `done`.
-  const auto response = std::make_shared<std::promise<Message>>();
-  std::future<Message> ready = response->get_future();
-  command->on_broker(*broker, id, arguments, [response](Message message) { response->set_value(std::move(message)); });
-  return ready.get();
+  if (command == nullptr) return {kFailed, "this node has no such command"};
+  return command->run(node, {request[0], {words.begin() + 1, words.end()}});
 }
 
 // Gives each connection a thread.
-[[noreturn]] void AcceptConnections(int listener, Broker* broker, Controller& controller) {
+[[noreturn]] void AcceptConnections(int listener, Node& node) {
   for (;;) {
     const int socket = accept(listener, nullptr, nullptr);
     if (socket < 0) {
       std::this_thread::sleep_for(100ms);
       continue;
     }
-    std::thread([broker, &controller, connection = std::make_shared<Connection>(socket)] {
-      while (const std::optional<Message> request = connection->Receive(1min)) {
-        if (request->front() == kReport) return controller.ServeMember(connection, *request);
-        connection->Send(Execute(*request, broker, controller), kResponseTimeout);
-      }
+    std::thread([&node, connection = std::make_shared<Connection>(socket)] {
+      while (const std::optional<Message> request = connection->Receive(1min))
+        connection->Send(Execute(*request, node), kResponseTimeout);
     }).detach();
   }
 }
 
-[[noreturn]] void Serve(const std::vector<Address>& nodes, Flags flags) {
-  const std::optional<int32_t> id = ParseNumber(flags["--id"], static_cast<int32_t>(nodes.size()));
-  const std::filesystem::path data = flags["--data"], store = flags["--store"];
-  if (!id) RefuseUsage("serve needs an --id from 1 to " + std::to_string(nodes.size()));
-  if (data.empty() && store.empty()) RefuseUsage("serve needs --data, --store or both");
-  if (std::error_code error; !store.empty() && !std::filesystem::is_directory(store, error))
-    Exit(EXIT_FAILURE,
-         "the store " + store.string() + " is no directory; correct the path, or create it for a new service");
+Node::Options ReadNodeOptions(const std::vector<Address>& nodes, Flags flags) {
+  const auto read_id = [&](const std::string& flag) {
+    const std::optional<int32_t> id = ParseNumber(flags[flag], static_cast<int32_t>(nodes.size()));
+    if (!id) RefuseUsage(flag + " must be a node from 1 to " + std::to_string(nodes.size()));
+    return *id;
+  };
+  const auto address_of = [&](int32_t id, int above) {
+    const Address& address = nodes[static_cast<size_t>(id - 1)];
+    return Address{address.host, address.port + above}.ToString();
+  };
+  if (flags["--data"].empty()) RefuseUsage("serve needs --data");
+  if (!flags.contains("--etcd")) flags.try_emplace("--controller", "1");
 
-  // All threads inherit this, so only sigwait gets the signals.
+  Node::Options options;
+  options.id = read_id("--id");
+  options.directory = flags["--data"];
+  options.listen = address_of(options.id, 1);
+  options.etcd.urls = SplitAtCommas(flags["--etcd"]);
+  if (flags.contains("--controller"))
+    options.controller = flags["--controller"] + "@" + address_of(read_id("--controller"), 1);
+  options.cluster_id = "key-value";
+  options.properties = {{"security.protocol", "PLAINTEXT"}};  // no TLS: only for a network that you trust
+  options.on_event = [](const Replicas::Event& event) { Log(event.text); };
+  options.client_address = address_of(options.id, 0);
+  options.table_backend = ChooseBackend(flags["--table"]);
+  return options;
+}
+
+[[noreturn]] void Serve(const std::vector<Address>& nodes, const Flags& flags) {
+  const Node::Options options = ReadNodeOptions(nodes, flags);
+
+  // All threads inherit this, so only sigtimedwait gets the signals.
   sigset_t stop;
   sigemptyset(&stop);
   sigaddset(&stop, SIGTERM);
   sigaddset(&stop, SIGINT);
   pthread_sigmask(SIG_BLOCK, &stop, nullptr);
 
-  const Address& own = nodes[static_cast<size_t>(*id - 1)];
-  const int listener = Listen(own);
-  Controller controller;
-  std::unique_ptr<Broker> broker;
-  if (!data.empty()) broker = std::make_unique<Broker>(*id, nodes, data, ChooseBackend(flags["--table"]));
-  Log("node " + std::to_string(*id) + " listens on " + own.ToString());
+  const int listener = Listen(nodes[static_cast<size_t>(options.id - 1)]);
+  std::unique_ptr<Node> node;
+  if (const Node::Status opened = Node::Open(options, node); !opened.ok()) Exit(EXIT_FAILURE, opened.message);
+  Log("node " + std::to_string(options.id) + " listens on " + options.client_address);
+  std::thread([&] { AcceptConnections(listener, *node); }).detach();
 
-  std::thread([&] { AcceptConnections(listener, broker.get(), controller); }).detach();
-  if (!store.empty()) std::thread([&] { controller.Run(store); }).detach();
-  if (broker != nullptr) std::thread([&] { broker->FollowController(); }).detach();
-
-  int signal = 0;
-  sigwait(&stop, &signal);
-  const Replicas::Status stopped = broker == nullptr ? Replicas::Status() : broker->Stop();
+  for (const timespec minute{60, 0}; sigtimedwait(&stop, nullptr, &minute) < 0;) ForgetOldRequests(*node);
+  const Node::Status stopped = node->Close();
   Exit(stopped.ok() ? EXIT_SUCCESS : EXIT_FAILURE, stopped.ok() ? "stopped" : stopped.message);
 }
 
 Message Ask(const Address& node, const Message& request) {
   const std::unique_ptr<Connection> connection = Connection::Open(node);
-  if (connection == nullptr) return {kOtherNode, "cannot connect"};
+  if (connection == nullptr) return {kRetry, "cannot connect"};
 
   connection->Send(request, kResponseTimeout);
   const std::optional<Message> response = connection->Receive(kResponseTimeout);
-  return response && response->size() == 2 ? *response : Message{kOtherNode, "no response"};
+  return response && response->size() == 2 ? *response : Message{kRetry, "no response"};
 }
 
 int AskEach(const std::vector<Address>& nodes, const Message& request) {
@@ -198,8 +200,7 @@ int Main(const Message& line) {
   if (!seconds) RefuseUsage("--timeout must be 1 to 86400 seconds");
   if (FindCommand(words) == nullptr) RefuseUsage("unknown command, or a wrong number of arguments");
 
-  std::random_device random;
-  Message request = {std::to_string(std::uniform_int_distribution<RequestId>()(random))};
+  Message request = {NewRequestId()};
   request.insert(request.end(), words.begin(), words.end());
   return words[0] == "nodes" ? AskEach(nodes, request) : AskAny(nodes, request, std::chrono::seconds(*seconds));
 }

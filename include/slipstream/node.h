@@ -152,6 +152,8 @@ class Node final {
     // error it returns nullopt, and Commit returns the error.
     Value Get(std::string_view key);
     void Get(std::string_view key, std::function<void(const Status& status, Value& value)> done);
+    bool TryGet(std::string_view key, Value& value);  // false: it would have to ask another node
+    Status status() const;                            // the error of a Get
     void Put(std::string_view key, std::string_view value);
     void Delete(std::string_view key);
     void DropWrites();  // Commit then only confirms the reads
@@ -196,7 +198,10 @@ class Node final {
   Health health() const;
   std::string Metrics() const;  // in Prometheus' text format
   const controller::View& cluster() const;
-  const Replicas& replicas() const;  // of this node, for reads that may be old
+  // This node's own replicas and tables, for reads that may be old. Release a table before the node ends; nullptr:
+  // this node has none of that partition.
+  const Replicas& replicas() const;
+  std::shared_ptr<const Table> table(const Partition& partition) const;
 
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;

@@ -19,9 +19,10 @@
 #include "slipstream/c/base.h"        // errors, partitions, memory
 #include "slipstream/c/cluster.h"     // a controller, without its store and transport
 #include "slipstream/c/controller.h"  // single decisions, for a controller of your own
-#include "slipstream/c/events.h"      // what the two poll functions return
+#include "slipstream/c/events.h"      // what the poll functions return
 #include "slipstream/c/follower.h"    // copies topics of a Kafka cluster
 #include "slipstream/c/member.h"      // replicas that obey a slipstream_cluster
+#include "slipstream/c/node.h"        // a whole replicated service
 #include "slipstream/c/records.h"     // records in batches
 #include "slipstream/c/replicas.h"    // leads and follows partitions for a broker
 #include "slipstream/c/requests.h"    // passes its clients' requests on

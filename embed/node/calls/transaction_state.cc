@@ -14,7 +14,6 @@ std::optional<Node::Value> TransactionState::GetHere(std::string_view key) {
   const std::lock_guard guard(mutex_);
   for (const Values* const known : {&writes_, &reads_})
     if (const auto found = known->find(key); found != known->end()) return found->second;
-  if (!error_.ok()) return Node::Value();
 
   Node::Value value;
   if (const auto found = newest_.find(key); found != newest_.end()) {
@@ -43,6 +42,11 @@ void TransactionState::GetFromLeader(std::string_view key, std::function<void(co
 void TransactionState::Fail(const Status& status) {
   const std::lock_guard guard(mutex_);
   if (error_.ok()) error_ = status;
+}
+
+Status TransactionState::error() {
+  const std::lock_guard guard(mutex_);
+  return error_;
 }
 
 void TransactionState::Set(std::string_view key, std::optional<std::string_view> value) {

@@ -20,6 +20,7 @@ class TransactionState : public std::enable_shared_from_this<TransactionState> {
   std::optional<Node::Value> GetHere(std::string_view key);
   void GetFromLeader(std::string_view key, std::function<void(const Status&, Node::Value&)> done);
   void Fail(const Status& status);
+  Status error();
   void Set(std::string_view key, std::optional<std::string_view> value);
   void DropWrites();
   void Commit(std::function<void(const Status&)> done);

@@ -38,7 +38,9 @@ class DirectoryStore final : public ControllerStore {
   bool is_shared() const override { return false; }
 
   absl::StatusOr<std::vector<Bytes>> ReadAll() override {
-    SLIP_RETURN_IF_ERROR(files_.CreateDirectories(directory_));
+    // A folder that goes away while this node runs is not replaced by an empty one.
+    if (!has_existed_) SLIP_RETURN_IF_ERROR(files_.CreateDirectories(directory_));
+    has_existed_ = true;
     SLIP_RETURN_IF_ERROR(files_.SyncDirectory(directory_.parent_path()));
     SLIP_RETURN_IF_ERROR(files_.SyncDirectory(directory_));  // the last process may have ended before that
     SLIP_ASSIGN_OR_RETURN(std::vector<Cluster::Piece> pieces, ReadPieceFiles(directory_));
@@ -62,6 +64,7 @@ class DirectoryStore final : public ControllerStore {
  private:
   FileIo& files_ = SystemFileIo();
   const std::filesystem::path directory_;
+  bool has_existed_ = false;
 };
 
 }  // namespace

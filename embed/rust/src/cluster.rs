@@ -1,6 +1,7 @@
 //! A controller, without its store and transport.
 
 use std::collections::BTreeMap;
+use std::ffi::c_char;
 use std::ptr;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -62,6 +63,15 @@ pub enum Election {
     Preferred,
     /// The best live replica replaces a leader that is missing, or cut off from its followers. May lose acknowledged records.
     Unclean,
+}
+
+impl Election {
+    pub(crate) fn to_c(self) -> i32 {
+        match self {
+            Self::Preferred => sys::SLIPSTREAM_ELECT_PREFERRED,
+            Self::Unclean => sys::SLIPSTREAM_ELECT_UNCLEAN,
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -144,6 +154,11 @@ impl Cluster {
         call!(slipstream_cluster_on_report(self.handle, peer, report.as_ptr().cast(), report.len()))
     }
 
+    /// Declares a broker dead at once, because its port refuses connections. `was_open`: you have reached it before.
+    pub fn on_port_refuses(&self, broker_id: i32, was_open: bool) -> Result<()> {
+        call!(slipstream_cluster_on_port_refuses(self.handle, broker_id, was_open))
+    }
+
     /// Declares silent brokers dead, and returns all that has changed. Call it after each group of other calls, and at
     /// least ten times in each session timeout. If the store refuses a piece, or the outcome is unknown, drop the cluster.
     pub fn take_change(&self, now: Instant) -> Result<Vec<Piece>> {
@@ -191,37 +206,14 @@ impl Cluster {
 /// These take effect with the next change: confirm them to a client once that is stored.
 impl Cluster {
     pub fn create_topic(&self, topic: &NewTopic) -> Result<()> {
-        let name = c_text(&*topic.name, "name")?;
-        let replicas = topic.replicas.iter().map(|ids| ids_to_c(ids)).collect::<Result<Vec<_>>>()?;
-        with_c_settings(&topic.settings, |settings| {
-            let topic = sys::slipstream_new_topic {
-                flags: ffi::flag_if(topic.validate_only, sys::SLIPSTREAM_VALIDATE_ONLY),
-                name: name.as_ptr(),
-                partitions: topic.partitions,
-                replication_factor: topic.replication_factor.map_or(-1, i32::from),
-                settings: settings.as_ptr(),
-                setting_count: settings.len(),
-                replicas: replicas.as_ptr(),
-                replicas_count: replicas.len(),
-                ..Default::default()
-            };
-            call!(slipstream_cluster_create_topic(self.handle, &topic))
-        })
+        with_c_topic(topic, |topic| call!(slipstream_cluster_create_topic(self.handle, topic)))
     }
 
     /// Changes the settings that it names, and keeps the others. `None` takes a setting back to its default.
     pub fn alter_topic(&self, topic: &str, changes: &[(&str, Option<&str>)]) -> Result<()> {
-        let topic = c_text(topic, "topic")?;
-        let texts = changes.iter().map(|&(name, value)| {
-            Ok((c_text(name, "a setting's name")?, value.map(|value| c_text(value, "a setting's value")).transpose()?))
-        });
-        let texts = texts.collect::<Result<Vec<_>>>()?;
-        let all = texts.iter().map(|(name, value)| sys::slipstream_setting {
-            name: name.as_ptr(),
-            value: value.as_ref().map_or(std::ptr::null(), |value| value.as_ptr()),
-        });
-        let all: Vec<_> = all.collect();
-        call!(slipstream_cluster_alter_topic(self.handle, topic.as_ptr(), all.as_ptr(), all.len()))
+        with_c_changes(topic, changes, |topic, all| {
+            call!(slipstream_cluster_alter_topic(self.handle, topic, all.as_ptr(), all.len()))
+        })
     }
 
     /// Gives the topic that many partitions in all.
@@ -244,42 +236,14 @@ impl Cluster {
 
     /// Fails with `Code::Stale` if no election is needed, and with `Code::Unavailable` if no such replica can lead now.
     pub fn elect(&self, partition: &Partition, election: Election) -> Result<()> {
-        let election = match election {
-            Election::Preferred => sys::SLIPSTREAM_ELECT_PREFERRED,
-            Election::Unclean => sys::SLIPSTREAM_ELECT_UNCLEAN,
-        };
-        call!(slipstream_cluster_elect(self.handle, &partition.0, election))
+        call!(slipstream_cluster_elect(self.handle, &partition.0, election.to_c()))
     }
 
     /// Rebuilds a lost or outdated store from the brokers' logs, and deletes none. Fails with `Code::Unavailable` until
     /// all of them have stopped leading and have reported: call it again, at least once in each session timeout. Other
     /// brokers set their logs aside when they return. Until it is configured, a topic deletes and compacts nothing.
     pub fn adopt(&self, adoption: &Adoption) -> Result<Vec<Adopted>> {
-        let topics = adoption.topics_from.keys().map(|topic| c_text(&**topic, "topic")).collect::<Result<Vec<_>>>()?;
-        let from: Vec<_> = (topics.iter().zip(adoption.topics_from.values()))
-            .map(|(topic, &broker_id)| sys::slipstream_topic_from { topic: topic.as_ptr(), broker_id })
-            .collect();
-        let given = sys::slipstream_adoption {
-            flags: ffi::flag_if(adoption.validate_only, sys::SLIPSTREAM_VALIDATE_ONLY),
-            brokers: adoption.brokers.as_ptr(),
-            broker_count: adoption.brokers.len(),
-            topics_from: from.as_ptr(),
-            topics_from_count: from.len(),
-            ..Default::default()
-        };
-
-        let list = Owned::new(|list| call!(slipstream_cluster_adopt(self.handle, &given, list)))?;
-        // SAFETY: it comes from the library.
-        Ok(unsafe {
-            ffi::convert_all(list.items, list.count, |adopted| Adopted {
-                partition: Partition(adopted.partition),
-                topic_id: adopted.topic_id,
-                replicas: ids_from_c(&adopted.replicas),
-                most_complete: (adopted.most_complete >= 0).then_some(adopted.most_complete),
-                log_end: adopted.log_end,
-                set_aside: ids_from_c(&adopted.set_aside),
-            })
-        })
+        adopt_with(adoption, |given, list| call!(slipstream_cluster_adopt(self.handle, given, list)))
     }
 }
 
@@ -295,4 +259,75 @@ impl Drop for Cluster {
 unsafe fn copy_of(bytes: sys::slipstream_bytes) -> Vec<u8> {
     // SAFETY: see above.
     unsafe { ffi::slice(bytes.data.cast(), bytes.length) }.to_vec()
+}
+
+pub(crate) fn with_c_topic(
+    topic: &NewTopic,
+    pass: impl FnOnce(&sys::slipstream_new_topic) -> Result<()>,
+) -> Result<()> {
+    let name = c_text(&*topic.name, "name")?;
+    let replicas = topic.replicas.iter().map(|ids| ids_to_c(ids)).collect::<Result<Vec<_>>>()?;
+    with_c_settings(&topic.settings, |settings| {
+        let topic = sys::slipstream_new_topic {
+            flags: ffi::flag_if(topic.validate_only, sys::SLIPSTREAM_VALIDATE_ONLY),
+            name: name.as_ptr(),
+            partitions: topic.partitions,
+            replication_factor: topic.replication_factor.map_or(-1, i32::from),
+            settings: settings.as_ptr(),
+            setting_count: settings.len(),
+            replicas: replicas.as_ptr(),
+            replicas_count: replicas.len(),
+            ..Default::default()
+        };
+        pass(&topic)
+    })
+}
+
+pub(crate) fn with_c_changes(
+    topic: &str,
+    changes: &[(&str, Option<&str>)],
+    pass: impl FnOnce(*const c_char, &[sys::slipstream_setting]) -> Result<()>,
+) -> Result<()> {
+    let topic = c_text(topic, "topic")?;
+    let texts = changes.iter().map(|&(name, value)| {
+        Ok((c_text(name, "a setting's name")?, value.map(|value| c_text(value, "a setting's value")).transpose()?))
+    });
+    let texts = texts.collect::<Result<Vec<_>>>()?;
+    let all = texts.iter().map(|(name, value)| sys::slipstream_setting {
+        name: name.as_ptr(),
+        value: value.as_ref().map_or(std::ptr::null(), |value| value.as_ptr()),
+    });
+    let all: Vec<_> = all.collect();
+    pass(topic.as_ptr(), &all)
+}
+
+pub(crate) fn adopt_with(
+    adoption: &Adoption,
+    adopt: impl FnOnce(&sys::slipstream_adoption, *mut *mut sys::slipstream_adopted_list) -> Result<()>,
+) -> Result<Vec<Adopted>> {
+    let topics = adoption.topics_from.keys().map(|topic| c_text(&**topic, "topic")).collect::<Result<Vec<_>>>()?;
+    let from: Vec<_> = (topics.iter().zip(adoption.topics_from.values()))
+        .map(|(topic, &broker_id)| sys::slipstream_topic_from { topic: topic.as_ptr(), broker_id })
+        .collect();
+    let given = sys::slipstream_adoption {
+        flags: ffi::flag_if(adoption.validate_only, sys::SLIPSTREAM_VALIDATE_ONLY),
+        brokers: adoption.brokers.as_ptr(),
+        broker_count: adoption.brokers.len(),
+        topics_from: from.as_ptr(),
+        topics_from_count: from.len(),
+        ..Default::default()
+    };
+
+    let list = Owned::new(|list| adopt(&given, list))?;
+    // SAFETY: it comes from the library.
+    Ok(unsafe {
+        ffi::convert_all(list.items, list.count, |adopted| Adopted {
+            partition: Partition(adopted.partition),
+            topic_id: adopted.topic_id,
+            replicas: ids_from_c(&adopted.replicas),
+            most_complete: (adopted.most_complete >= 0).then_some(adopted.most_complete),
+            log_end: adopted.log_end,
+            set_aside: ids_from_c(&adopted.set_aside),
+        })
+    })
 }

@@ -60,7 +60,7 @@ pub(crate) unsafe fn result_of(code: i32, error: &MaybeUninit<sys::slipstream_er
 
 /// Lets a program fail to link or load with an older library, whose structs are shorter than those of `sys`.
 pub(crate) fn require_this_release() {
-    std::hint::black_box(sys::slipstream_table_open as *const ());
+    std::hint::black_box(sys::slipstream_node_open as *const ());
 }
 
 /// Something that the library has allocated, and `slipstream_free` ends.
@@ -81,6 +81,12 @@ impl<T> Owned<T> {
         let mut made = ptr::null_mut();
         make(&mut made)?;
         Ok(NonNull::new(made).map(Self))
+    }
+
+    /// # Safety
+    /// The library has given `made` away, and nobody else frees it.
+    pub(crate) unsafe fn from_raw(made: *mut T) -> Self {
+        Self(NonNull::new(made).expect("a result is not NULL"))
     }
 
     pub(crate) fn as_ptr(&self) -> *mut T {

@@ -1,6 +1,7 @@
 //! Kafka replication for a broker: a safe layer over Slipstream's C interface.
 //!
-//! A [`Cluster`] decides who leads. Each broker runs a [`Member`] of it, whose [`Replicas`] lead and follow partitions.
+//! A [`Node`] is one node of a replicated service, and the place to begin. For a broker of your own:
+//! a [`Cluster`] decides who leads. Each broker runs a [`Member`] of it, whose [`Replicas`] lead and follow partitions.
 //! A [`Table`] has the last value of each key of a partition.
 //! [`controller`] has single decisions, for a controller of your own. A [`Follower`] copies topics of a Kafka cluster.
 //! The C headers say what the functions of the same names promise.
@@ -67,6 +68,9 @@ mod error;
 mod event;
 mod follower;
 mod member;
+mod node;
+mod node_events;
+mod node_tables;
 mod records;
 mod replicas;
 mod requests;
@@ -86,6 +90,8 @@ pub use event::{
 };
 pub use follower::{CopyState, Follower, FollowerOptions, GroupOffset, Progress, Source, SourceTopic, Storage};
 pub use member::{Member, MemberOptions, Phase};
+pub use node::{Etcd, Health, Node, NodeOptions, Tls};
+pub use node_tables::{Page, Transaction};
 pub use records::{AbortedRange, BatchProducer, Batches, Header, Reader, Record};
 pub use replicas::{Replicas, ReplicasOptions};
 pub use requests::{

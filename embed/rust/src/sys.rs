@@ -326,6 +326,7 @@ pub struct slipstream_event {
     pub report_length: usize,
     pub states: *const *const slipstream_state,
     pub state_count: usize,
+    pub page: *const slipstream_page,
 }
 plain!(slipstream_event, size);
 
@@ -436,6 +437,73 @@ pub const SLIPSTREAM_PHASE_LEAVING: i32 = 2;
 pub const SLIPSTREAM_PHASE_LEFT: i32 = 3;
 pub const SLIPSTREAM_PHASE_REFUSED: i32 = 4;
 pub const SLIPSTREAM_PHASE_REPLACED: i32 = 5;
+
+#[repr(C)]
+pub struct slipstream_node {
+    _opaque: [u8; 0],
+}
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_tls {
+    pub ca: *const c_char,
+    pub certificate: *const c_char,
+    pub key: *const c_char,
+}
+plain!(slipstream_tls);
+
+pub const SLIPSTREAM_WITH_NOTICES: u32 = 2;
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_node_options {
+    pub size: u32,
+    pub flags: u32,
+    pub id: i32,
+    pub session_timeout_ms: i32,
+    pub directory: *const c_char,
+    pub listen: *const c_char,
+    pub tls: slipstream_tls,
+    pub etcd: *const c_char,
+    pub etcd_tls: slipstream_tls,
+    pub etcd_user: *const c_char,
+    pub etcd_password: *const c_char,
+    pub controller: *const c_char,
+    pub cluster_id: *const c_char,
+    pub properties: *const c_char,
+    pub client_address: *const c_char,
+    pub rack: *const c_char,
+    pub cache_bytes: usize,
+}
+plain!(slipstream_node_options, size);
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_page {
+    pub size: u32,
+    pub has_more: i32,
+    pub entries: *const slipstream_entry,
+    pub count: usize,
+}
+plain!(slipstream_page, size);
+
+#[repr(C)]
+pub struct slipstream_transaction {
+    _opaque: [u8; 0],
+}
+
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct slipstream_health {
+    pub size: u32,
+    pub is_ready: i32,
+    pub may_restart: i32,
+    pub controller: i32,
+    pub essential_node: i32,
+    pub problem_count: u32,
+    pub problems: *const *const c_char,
+}
+plain!(slipstream_health, size);
 
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
@@ -906,6 +974,7 @@ unsafe extern "C" {
     pub fn slipstream_cluster_free(cluster: *mut slipstream_cluster);
     pub fn slipstream_cluster_view(cluster: *mut slipstream_cluster, view: *mut *const slipstream_view, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_on_report(cluster: *mut slipstream_cluster, peer: u64, report: *const c_void, length: usize, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_cluster_on_port_refuses(cluster: *mut slipstream_cluster, broker_id: i32, was_open: bool, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_take_change(cluster: *mut slipstream_cluster, now_ms: i64, list: *mut *mut slipstream_piece_list, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_on_stored(cluster: *mut slipstream_cluster, now_ms: i64, list: *mut *mut slipstream_reply_list, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_cluster_take_notices(cluster: *mut slipstream_cluster, list: *mut *mut slipstream_text_list, error: *mut slipstream_error) -> slipstream_code;
@@ -951,6 +1020,41 @@ unsafe extern "C" {
     pub fn slipstream_member_report_now(member: *mut slipstream_replicas, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_member_phase(member: *mut slipstream_replicas, phase: *mut i32, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_member_leave(member: *mut slipstream_replicas, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_open(options: *const slipstream_node_options, node: *mut *mut slipstream_node, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_move_to_etcd(options: *const slipstream_node_options, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_close(node: *mut slipstream_node, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_free(node: *mut slipstream_node);
+    pub fn slipstream_node_poll(node: *mut slipstream_node, events: *mut *mut slipstream_event, capacity: usize, timeout_ms: i32, count: *mut usize, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_descriptor(node: *mut slipstream_node, descriptor: *mut c_int, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_create_log(node: *mut slipstream_node, name: *const c_char, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_create_table(node: *mut slipstream_node, name: *const c_char, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_append(node: *mut slipstream_node, partition: *const slipstream_partition, record: *const slipstream_record, timeout_ms: i32, offset: *mut i64, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_begin_append(node: *mut slipstream_node, tag: u64, partition: *const slipstream_partition, record: *const slipstream_record, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_read(node: *mut slipstream_node, partition: *const slipstream_partition, offset: i64, wait_ms: i32, timeout_ms: i32, batches: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_begin_read(node: *mut slipstream_node, tag: u64, partition: *const slipstream_partition, offset: i64, wait_ms: i32, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_get(node: *mut slipstream_node, table: *const slipstream_partition, key: *const c_char, key_length: usize, timeout_ms: i32, value: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_scan(node: *mut slipstream_node, table: *const slipstream_partition, range: *const slipstream_key_range, timeout_ms: i32, page: *mut *mut slipstream_page, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_begin_get(node: *mut slipstream_node, tag: u64, table: *const slipstream_partition, key: *const c_char, key_length: usize, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_begin_scan(node: *mut slipstream_node, tag: u64, table: *const slipstream_partition, range: *const slipstream_key_range, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_new(node: *mut slipstream_node, table: *const slipstream_partition, timeout_ms: i32, transaction: *mut *mut slipstream_transaction, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_get(transaction: *mut slipstream_transaction, key: *const c_char, key_length: usize, value: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_try_get(transaction: *mut slipstream_transaction, key: *const c_char, key_length: usize, is_known: *mut bool, value: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_begin_get(transaction: *mut slipstream_transaction, tag: u64, key: *const c_char, key_length: usize, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_set(transaction: *mut slipstream_transaction, key: *const c_char, key_length: usize, value: *const c_char, value_length: usize, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_drop_writes(transaction: *mut slipstream_transaction, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_commit(transaction: *mut slipstream_transaction, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_transaction_begin_commit(transaction: *mut slipstream_transaction, tag: u64, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_create_topic(node: *mut slipstream_node, topic: *const slipstream_new_topic, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_alter_topic(node: *mut slipstream_node, topic: *const c_char, settings: *const slipstream_setting, setting_count: usize, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_widen_topic(node: *mut slipstream_node, topic: *const c_char, partitions: i32, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_delete_topic(node: *mut slipstream_node, topic: *const c_char, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_reassign(node: *mut slipstream_node, partition: *const slipstream_partition, replicas: *const slipstream_ids, throttle: i64, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_elect(node: *mut slipstream_node, partition: *const slipstream_partition, election: i32, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_adopt(node: *mut slipstream_node, adoption: *const slipstream_adoption, timeout_ms: i32, list: *mut *mut slipstream_adopted_list, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_replace(node: *mut slipstream_node, old_id: i32, new_id: i32, timeout_ms: i32, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_health(node: *mut slipstream_node, health: *mut *mut slipstream_health, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_metrics(node: *mut slipstream_node, text: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_view(node: *mut slipstream_node, view: *mut *const slipstream_view, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_batch_make(records: *const slipstream_record, count: usize, batch: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_batch_make_for(producer: *const slipstream_batch_producer, records: *const slipstream_record, count: usize, batch: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_reader_of_event(event: *const slipstream_event, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;
@@ -1057,7 +1161,7 @@ layout!(slipstream_transaction_check, 296, size 0, add 4, id 8, partition 16, tr
 layout!(slipstream_offsets, 16, from 0, to 8);
 layout!(slipstream_notice, 32, size 0, severity 4, about 8, leader 12, offsets 16, trouble 24);
 layout!(slipstream_delivery, 312, size 0, step 4, partition 8, batches 264, length 272, next_offset 280, high_watermark 288, position 296, memory_bytes 304);
-layout!(slipstream_event, 208, size 0, kind 4, tag 8, code 16, kafka_error 20, message 24, partitions 32, partition_count 40, notice 48, appended 56, fetched 64, isr_change 72, check 80, delivery 88, results 96, result_count 104, replica_list 112, stored_list 120, counters 128, listed 136, producer_list 144, batches 152, progress_list 160, source 168, report 176, report_length 184, states 192, state_count 200);
+layout!(slipstream_event, 216, size 0, kind 4, tag 8, code 16, kafka_error 20, message 24, partitions 32, partition_count 40, notice 48, appended 56, fetched 64, isr_change 72, check 80, delivery 88, results 96, result_count 104, replica_list 112, stored_list 120, counters 128, listed 136, producer_list 144, batches 152, progress_list 160, source 168, report 176, report_length 184, states 192, state_count 200, page 208);
 layout!(slipstream_follower_options, 72, size 0, flags 4, bootstrap_servers 8, topics 16, partitions 24, log_dirs 32, properties 40, accept_keys 48, positions 56, buffer_bytes 64);
 layout!(slipstream_progress, 312, size 0, state 4, partition 8, leader 264, keys_in_doubt 268, log_start 272, log_end 280, high_watermark 288, lag 296, trouble 304);
 layout!(slipstream_progress_list, 16, count 0, items 8);
@@ -1065,6 +1169,10 @@ layout!(slipstream_source_topic, 40, size 0, partitions 4, name 8, topic_id 16, 
 layout!(slipstream_group_offset, 288, size 0, metadata_length 4, group 8, metadata 16, partition 24, offset 280);
 layout!(slipstream_source, 48, size 0, reserved 4, cluster_id 8, topics 16, topic_count 24, offsets 32, offset_count 40);
 layout!(slipstream_member_options, 24, size 0, heartbeat_interval_ms 4, client_address 8, rack 16);
+layout!(slipstream_tls, 24, ca 0, certificate 8, key 16);
+layout!(slipstream_node_options, 152, size 0, flags 4, id 8, session_timeout_ms 12, directory 16, listen 24, tls 32, etcd 56, etcd_tls 64, etcd_user 88, etcd_password 96, controller 104, cluster_id 112, properties 120, client_address 128, rack 136, cache_bytes 144);
+layout!(slipstream_page, 24, size 0, has_more 4, entries 8, count 16);
+layout!(slipstream_health, 32, size 0, is_ready 4, may_restart 8, controller 12, essential_node 16, problem_count 20, problems 24);
 layout!(slipstream_header, 32, key 0, value 16);
 layout!(slipstream_record, 64, size 0, header_count 4, headers 8, offset 16, timestamp 24, key 32, value 48);
 layout!(slipstream_batch_producer, 24, size 0, flags 4, producer_id 8, producer_epoch 16, first_sequence 20);

@@ -35,7 +35,7 @@ pub struct KeyRange<'a> {
 }
 
 impl KeyRange<'_> {
-    fn to_c(self) -> sys::slipstream_key_range {
+    pub(crate) fn to_c(self) -> sys::slipstream_key_range {
         let to_c = |bytes: &[u8]| sys::slipstream_bytes { data: bytes.as_ptr().cast(), length: bytes.len() };
         sys::slipstream_key_range {
             limit: self.limit,
@@ -148,12 +148,12 @@ fn millis(timeout: Duration) -> i32 {
 
 /// # Safety
 /// `bytes` is a part of a result of the library.
-unsafe fn copy_of(bytes: &sys::slipstream_bytes) -> Vec<u8> {
+pub(crate) unsafe fn copy_of(bytes: &sys::slipstream_bytes) -> Vec<u8> {
     // SAFETY: see above.
     unsafe { ffi::slice(bytes.data.cast::<u8>(), bytes.length) }.to_vec()
 }
 
-fn value_of(read: impl FnOnce(*mut *mut sys::slipstream_bytes) -> Result<()>) -> Result<Option<Vec<u8>>> {
+pub(crate) fn value_of(read: impl FnOnce(*mut *mut sys::slipstream_bytes) -> Result<()>) -> Result<Option<Vec<u8>>> {
     // SAFETY: it comes from the library.
     Ok(Owned::optional(read)?.map(|value| unsafe { copy_of(&value) }))
 }

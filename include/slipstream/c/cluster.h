@@ -36,6 +36,10 @@ SLIPSTREAM_RESULT slipstream_cluster_view(slipstream_cluster* cluster, const sli
 SLIPSTREAM_RESULT slipstream_cluster_on_report(slipstream_cluster* cluster, uint64_t peer, const void* report,
                                                size_t length, slipstream_error* error);
 
+// Declares a broker dead at once, because its port refuses connections. `was_open`: you have reached it before.
+SLIPSTREAM_RESULT slipstream_cluster_on_port_refuses(slipstream_cluster* cluster, int32_t broker_id, bool was_open,
+                                                     slipstream_error* error);
+
 // To append a piece, do this atomically and durably: check that the last number in the store is `number` - 1 (0 if it
 // is empty), and add the piece.
 typedef struct slipstream_piece {

@@ -1,4 +1,4 @@
-// A part of <slipstream/slipstream.h>: what slipstream_replicas_poll and slipstream_follower_poll return.
+// A part of <slipstream/slipstream.h>: what the poll functions return.
 #ifndef SLIPSTREAM_C_EVENTS_H
 #define SLIPSTREAM_C_EVENTS_H
 
@@ -104,7 +104,7 @@ enum {
   SLIPSTREAM_EVENT_TRANSACTION_CHECK = 6,  // check
   SLIPSTREAM_EVENT_READABLE = 7,           // partitions: their high watermark has advanced
   SLIPSTREAM_EVENT_DELIVERY = 8,           // delivery; it counts for buffer_bytes until the event is freed
-  SLIPSTREAM_EVENT_DONE = 9,               // tag, the result, and what slipstream/c/tagged.h or table.h names
+  SLIPSTREAM_EVENT_DONE = 9,               // tag, the result, and what tagged.h, table.h or node.h names
   SLIPSTREAM_EVENT_REPORT = 10,            // report; only of a member, see slipstream/c/member.h
   SLIPSTREAM_EVENT_CHANGE = 11             // states; likewise
 };
@@ -140,6 +140,7 @@ typedef struct slipstream_event {
   size_t report_length;
   const slipstream_state* const* states;
   size_t state_count;
+  const struct slipstream_page* page;  // of a node
 } slipstream_event;
 
 // Frees the events of one poll with one call.

@@ -11,6 +11,9 @@ CRATE = ROOT / "embed" / "rust"
 NOT_WRAPPED = {"slipstream_controller_spread_replicas", "slipstream_reader_of_batches", "slipstream_reader_of_event"}
 # Rust frees one event at a time, and borrows one record at a time.
 NOT_IN_RUST = NOT_WRAPPED | {"slipstream_events_free", "slipstream_reader_next_records"}
+# A node's reads and writes are futures, so they hold no thread. The crate's own thread waits in its poll function.
+NOT_IN_RUST |= {"slipstream_node_append", "slipstream_node_read", "slipstream_node_get", "slipstream_node_scan", "slipstream_node_descriptor",
+                "slipstream_transaction_get", "slipstream_transaction_commit"}
 # Go passes an empty leader's log to the more general elections.
 NOT_IN_GO = NOT_WRAPPED | {"slipstream_controller_elect_most_complete", "slipstream_controller_elect_unclean"}
 # Go's reads are a barrier and a peek, so that they hold no thread. Its Close frees the table.
@@ -21,7 +24,7 @@ NOT_IN_GO |= {"slipstream_reader_next"}
 MATCHED_BY_DEFAULT = {"SLIPSTREAM_ABOUT_OTHER", "SLIPSTREAM_ERROR", "SLIPSTREAM_FAILED", "SLIPSTREAM_FAILING", "SLIPSTREAM_ROLE_NONE"}
 # Go gets these from the blocking forms.
 RESULTS_OF_BEGIN = {f"slipstream_event.{field}" for field in ("results", "result_count", "replica_list", "stored_list", "counters",
-                                                              "producer_list", "batches", "progress_list", "source")}
+                                                              "producer_list", "progress_list", "source")}
 # Go's Records takes the offset as an argument.
 FIELDS_NOT_IN_GO = RESULTS_OF_BEGIN | {"slipstream_fetched.offset"}
 

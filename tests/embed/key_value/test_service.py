@@ -27,17 +27,14 @@ class ServiceTest(ProgramTestCase):
         first = free_port_range(8)
         self.addresses = {node: f"127.0.0.1:{first + 2 * (node - 1)}" for node in (*IDS, 4)}
         self.home = self.work / self._testMethodName
-        self.store = self.home / "store"
-        self.store.mkdir(parents=True)
+        self.home.mkdir()
+        self.store = self.home / "4" / "controller"
         self.nodes = {}
         self.written = {}
 
-    def serve(self, node, data=True, store=True, prefix=()):
-        flags = ["--id", node, "--nodes", ",".join(self.addresses.values())]
-        if data:
-            flags += ["--data", self.home / str(node), "--table", "rocksdb" if node == 2 and HAS_ROCKSDB else "heap"]
-        if store:
-            flags += ["--store", self.store]
+    def serve(self, node, prefix=()):
+        flags = ["--id", node, "--nodes", ",".join(self.addresses.values()), "--controller", 4, "--data", self.home / str(node),
+                 "--table", "rocksdb" if node == 2 and HAS_ROCKSDB else "heap"]
         self.nodes[node] = self.start("serve", *flags, prefix=prefix)
         self.addCleanup(self.nodes[node].kill)
         self.nodes[node].wait_for_output("listens on")
@@ -73,14 +70,16 @@ class ServiceTest(ProgramTestCase):
         for node in IDS:
             wait_until(lambda node=node: self.ask("peek", node=node) == expected, lambda: self.ask("nodes"))
 
-    def start_service(self):
-        for node in IDS:
-            self.serve(node)
-            self.nodes[1].wait_for_output("this node is the controller")
+    def start_service(self, prefix_of=lambda _: ()):
+        """Node 4 is the controller, and has no replica."""
+        for node in (4, *IDS):
+            self.serve(node, prefix_of(node))
+        wait_until(lambda: self.ask("status").count("is alive") == 4, "all nodes")
         self.ask("create")
+        self.let_lead("1,2,3")
         self.write()
 
-    def test_it_survives_the_death_of_leader_and_controller(self):
+    def test_it_survives_the_death_of_the_leader(self):
         self.start_service()
         self.assertEqual(self.ask("get", "key-001"), "value of key-001\n")
         self.ask("delete", "key-001")
@@ -89,7 +88,6 @@ class ServiceTest(ProgramTestCase):
         self.ask("put", "key-001", "again")
         self.assertIn("already exists", self.ask("create", code=1))
 
-        self.let_lead("1,2,3")
         self.nodes[1].kill()
         self.write()
 
@@ -174,7 +172,7 @@ class ServiceTest(ProgramTestCase):
         self.ask("get", "key-001")
         self.ask("scan")
         self.ask("compare-and-set", "key-001", "another value", "new", code=1)
-        self.assertIn(f"log ends at {len(self.written)},", self.ask("nodes", node=leader))
+        self.assertIn(f"log ends at {2 * len(self.written)},", self.ask("nodes", node=leader))  # each with its request's id
 
     def test_a_rolling_restart_builds_no_table_again(self):
         self.start_service()
@@ -187,21 +185,11 @@ class ServiceTest(ProgramTestCase):
         for run in self.nodes.values():
             self.assertNotIn("built again", run.output)
 
-    def test_a_controller_runs_on_its_own(self):
-        self.serve(4, data=False)
-        for node in IDS:
-            self.serve(node, store=False)
-        self.ask("create")
-        self.write()
-
-        self.let_lead("3,2,1")
-        self.write()
-        self.assert_all_have_all()
-
     def test_the_controller_resigns_while_its_store_is_away(self):
         self.start_service()
         self.store.rename(self.home / "away")
-        self.nodes[1].wait_for_output("cannot find the store")
+        self.start("--nodes", self.addresses[1], "--timeout", 1, "reassign", "2,1,3").wait()
+        self.nodes[4].wait_for_output("store cannot be used")
         self.write()
 
         (self.home / "away").rename(self.store)
@@ -210,15 +198,14 @@ class ServiceTest(ProgramTestCase):
 
     def test_a_lost_store_is_rebuilt_from_the_logs(self):
         self.start_service()
-        for node in IDS:
+        for node in (4, *IDS):
             self.nodes[node].kill()
         shutil.rmtree(self.store)
-        self.store.mkdir()
 
-        for node in (1, 2):
+        for node in (4, 1, 2):
             self.serve(node)
-        self.assertIn("replicas 1,2, set aside none", self.ask("show-adopt", "1,2"))
-        self.ask("adopt", "1,2")
+        self.assertIn("replicas 1,2, set aside none", self.ask("show-adopt", "1,2,4"))
+        self.ask("adopt", "1,2,4")
         self.write()
         self.serve(3)
         self.wait_for_all_in_sync()
@@ -229,27 +216,25 @@ class ServiceTest(ProgramTestCase):
         if subprocess.run([*on_small_disk, self.home, "true"], capture_output=True, check=False).returncode:
             self.skipTest("needs the right to mount")
 
-        fillers = []
-        for node in IDS:
-            table = self.home / str(node) / "table"
-            table.mkdir(parents=True)
-            self.serve(node, prefix=(*on_small_disk, table))
-            fillers.append(pathlib.Path(f"/proc/{self.nodes[node].process.pid}/root{table}/filler"))
-        self.ask("create")
-        self.write()
+        tables = {node: self.home / str(node) / "tables" for node in (4, *IDS)}
+        for folder in tables.values():
+            folder.mkdir(parents=True)
+        self.start_service(lambda node: (*on_small_disk, tables[node]))
+        fillers = [pathlib.Path(f"/proc/{self.nodes[node].process.pid}/root{tables[node]}/filler") for node in IDS]
         self.assert_all_have_all()
 
         for filler in fillers:
             with self.assertRaisesRegex(OSError, "No space left"):
                 filler.write_bytes(bytes(40 << 20))
-        for _ in range(120):  # more than RocksDB has allocated in advance
-            self.ask("put", "large", "x" * 100_000)
-        self.ask("delete", "large")
-        for run in self.nodes.values():
-            run.wait_for_output("table of values-0: .*No space left")
 
+        def writes_have_stopped():
+            run = self.start("--nodes", self.addresses[4], "--timeout", 1, "put", "large", "x" * 100_000)
+            return run.wait() != 0 and re.search("table of values-0: .*No space left", run.output)
+
+        wait_until(writes_have_stopped, "a full table", seconds=200, step=0)
         for filler in fillers:
             filler.unlink()
+        self.ask("delete", "large")
         self.write()
         wait_until(lambda: self.ask("nodes").count("table at") == len(IDS), lambda: self.ask("nodes"))
         self.assert_all_have_all()
@@ -257,5 +242,5 @@ class ServiceTest(ProgramTestCase):
     def test_mistakes_on_the_command_line_are_named(self):
         self.assertIn("elect preferred|unclean", self.ask("--help"))
         self.assertIn("wrong number of arguments", self.ask("put", "key", code=2))
-        self.assertIn("an --id from 1 to 4", self.ask("serve", "--id", 5, "--data", self.home / "5", code=2))
-        self.assertIn("is no directory", self.ask("serve", "--id", 1, "--store", self.home / "mistyped", code=1))
+        self.assertIn("--id must be a node from 1 to 4", self.ask("serve", "--id", 5, "--data", self.home / "5", code=2))
+        self.assertIn("needs --data", self.ask("serve", "--id", 1, code=2))

@@ -72,6 +72,9 @@ class Node:
                     self.on_message(int(word), line)
                 elif waiting := self.results.pop(tag, None):
                     waiting.put(rest.strip() if word == "ok" else None)
+        self.process.wait()
+        for waiting in list(self.results.values()):
+            waiting.put(None)
 
     def ask(self, *words, timeout=60.0) -> str | None:
         """Returns None after an error, or without a response."""

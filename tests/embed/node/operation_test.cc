@@ -1,5 +1,8 @@
 // Opening, restarting, replacing and watching nodes.
 #include <atomic>
+#include <cstring>
+#include <fstream>
+#include <ranges>
 
 #include "tests/embed/node/open_nodes.h"
 
@@ -20,6 +23,28 @@ TEST_F(NodeOperation, AClusterOfOneKeepsItsTableThroughARestart) {
     EXPECT_EQ(Get(0, "a"), expected);
     EXPECT_THAT(node(0).Close(), Works());
   }
+}
+
+// The examples of earlier releases have written such a store: beside its pieces are other files, and those of the Go
+// broker have leading zeros.
+TEST_F(NodeOperation, TheStoreOfAnEarlierExampleOpens) {
+  const Node::Options alone{.directory = dir_.path() / "alone", .listen = "127.0.0.1:0"};
+  ASSERT_THAT(Node::Open(alone, nodes_[0]), Works());
+  ASSERT_THAT(node(0).CreateTable(kTable.topic), Works());
+  ASSERT_THAT(Increment(0, "a"), Works());
+  nodes_.clear();
+
+  const std::filesystem::path store = alone.directory / "controller";
+  for (const auto& file : std::filesystem::directory_iterator(store) | std::ranges::to<std::vector>()) {
+    const std::string number = file.path().filename().string().substr(std::strlen("piece-"));
+    std::filesystem::rename(file, store / std::format("piece-{:0>19}", number));
+  }
+  for (const char* const other : {"next", "piece-0000000000000000099.new", "transactions.json"})
+    std::ofstream(store / other) << "{";
+  std::filesystem::remove_all(alone.directory / "tables");
+
+  ASSERT_THAT(Node::Open(alone, nodes_[0]), Works());
+  EXPECT_EQ(Get(0, "a"), "1");
 }
 
 TEST_F(NodeOperation, WrongOptionsAreRefusedWithTheirName) {

@@ -5,6 +5,7 @@ import functools
 import json
 import shutil
 import subprocess
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -59,6 +60,8 @@ class Etcd:
             try:
                 with opener.open(f"{self.urls[member]}/v3/{method}", json.dumps(request).encode(), timeout=10) as response:
                     return json.load(response)
+            except urllib.error.HTTPError as refusal:
+                return refusal.close()
             except OSError:
                 return None
 

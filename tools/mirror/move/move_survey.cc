@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -135,7 +136,7 @@ class MoveSurvey {
   }
 
   asio::awaitable<absl::Status> Ask(Question question) {
-    const absl::Status asked = co_await (this->*question.ask)();
+    const absl::Status asked = co_await std::invoke(question.ask, this);
     if (asked.ok()) co_return asked;
 
     MoveStep& step = facts_.unchecked.emplace_back();
