@@ -154,6 +154,15 @@ part_members() {
     unittest tests.embed.members.long_upgrade tests.embed.members.long_large_tables
 }
 
+# nodes and etcd under random faults for SLIPSTREAM_NODE_SECONDS (1,800), and ten minutes in which no leader may move;
+# needs root, loop devices and Go 1.27
+part_node() {
+  setup test
+  scripts/build release node_process
+  SLIPSTREAM=build/release/node_process SLIPSTREAM_NODE_SECONDS=${SLIPSTREAM_NODE_SECONDS:-1800} SLIPSTREAM_NODE_SEED=$RANDOM \
+    SLIPSTREAM_NODE_QUIET_SECONDS=600 unittest tests.embed.node.test_faults tests.embed.node.test_service
+}
+
 # a mirror of commit 01892e27 and a new one share partitions
 part_sharing() {
   setup build

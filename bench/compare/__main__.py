@@ -10,6 +10,7 @@ usage: scripts/compare KIND [FLAGS]
   acks         how long acks=all takes between two processes, beside two Kafka brokers
   replication  lead, join and the library under production load, beside three Kafka brokers
   appends      the library's Append with many writes in flight, durable and in memory, beside dragonboat
+  crashes      how long writes through a Node pause when a node is killed or frozen, beside dragonboat
   failover     how long producers wait in elections, restarts and after a kill, beside three Kafka brokers
   many         thousands of partitions of three brokers: start, stop, and a leader that dies
   mirror       from cluster to cluster, beside MirrorMaker 2 and a client in Go

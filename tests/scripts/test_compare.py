@@ -46,7 +46,7 @@ def compare_in_process(*flags):
 class CompareTest(unittest.TestCase):
     def test_help_lists_the_kinds_and_each_explains_itself(self):
         kinds = re.findall(r"^  ([\w-]+)  ", compare("--help").stdout, re.MULTILINE)
-        self.assertEqual(kinds, ["follow", "idle", "lag", "throttle", "acks", "replication", "appends", "failover", "many", "mirror",
+        self.assertEqual(kinds, ["follow", "idle", "lag", "throttle", "acks", "replication", "appends", "crashes", "failover", "many", "mirror",
                                  "mirror-lag", "far", "link", "audit", "large", "codecs", "tls", "backup", "restore", "resume", "start", "growth",
                                  "limits", "crowds", "disk", "targets", "page"])
         for kind in kinds:

@@ -35,9 +35,9 @@ def replica_of(slipstream: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
     return output
 
 
-def dragonboat_replica(output: pathlib.Path) -> pathlib.Path:
+def dragonboat_replica(output: pathlib.Path, package: str = "./dragonboat") -> pathlib.Path:
     """Builds without cgo, which only Pebble's compression would use."""
-    subprocess.run(["go", "build", "-o", output, "./dragonboat"], cwd=HERE / "go", check=True,
+    subprocess.run(["go", "build", "-o", output, package], cwd=HERE / "go", check=True,
                    env=os.environ | {"CGO_ENABLED": "0", "GOFLAGS": "-mod=readonly -buildvcs=false"})
     return output
 

@@ -5,7 +5,7 @@ project(manual LANGUAGES CXX)
 find_package(slipstream REQUIRED)
 
 set(root ${PROJECT_SOURCE_DIR}/../../..)
-execute_process(COMMAND awk -f ${PROJECT_SOURCE_DIR}/extract.awk ${root}/README.md ${root}/docs/develop/embedding.md
+execute_process(COMMAND awk -f ${PROJECT_SOURCE_DIR}/extract.awk ${root}/README.md ${root}/docs/develop/node.md ${root}/docs/develop/embedding.md
   ${root}/docs/develop/kafka-broker.md ${root}/docs/develop/import.md ${root}/docs/develop/own-controller.md ${root}/docs/develop/state.md
   WORKING_DIRECTORY ${PROJECT_BINARY_DIR} COMMAND_ERROR_IS_FATAL ANY)
 
@@ -24,7 +24,7 @@ add_compile_options(-Werror=unused-result)  # an example must not drop a status
 
 add_library(public_examples OBJECT public_examples.cc)
 target_link_libraries(public_examples PRIVATE slipstream::follower slipstream::replicas)
-foreach(program replicated_log keep_state)  # tests/embed/run runs them
+foreach(program replicated_log keep_state first_node count_words)  # tests/embed/run runs all but the last
   add_executable(${program} ${program}.cc)
   target_link_libraries(${program} PRIVATE slipstream::replicas)
   add_dependencies(public_examples ${program})

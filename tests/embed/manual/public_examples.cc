@@ -1,16 +1,14 @@
 // The examples that use the public headers. This file declares the names that they leave to the reader.
 
-// The README's example comes first, because it must compile without help.
-#include "embed_it.inc"
-
-// The others are from the pages in docs/develop.
 #include <slipstream/cluster.h>
 #include <slipstream/controller.h>
 #include <slipstream/follower.h>
+#include <slipstream/member.h>
+#include <slipstream/node.h>
 #include <slipstream/records.h>
 
 using namespace std::chrono_literals;
-using slipstream::controller::Cluster;
+using slipstream::Node, slipstream::Replicas, slipstream::controller::Cluster, slipstream::controller::Member;
 
 void Fail(const std::string& message);
 void Log(const std::string& text);
@@ -41,6 +39,15 @@ void ReadRecords(Replicas& replicas, int64_t offset) {
 }
 
 void Check(const Replicas::Status& status);
+
+void UseTables(std::unique_ptr<Node>& node) {
+#include "tables.inc"
+}
+
+void UseLogs(std::unique_ptr<Node>& node) {
+#include "logs.inc"
+}
+
 struct PieceStore {
   void WaitForLock();
   bool HasLock();

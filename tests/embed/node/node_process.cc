@@ -104,6 +104,16 @@ std::string DescribeNode(const Node& node) {
                      accounts.state.partition_epoch, events.state.partition_epoch);
 }
 
+// Lets the first of these lead both topics.
+Node::Status Prefer(Node& node, const std::vector<int32_t>& replicas) {
+  for (const Node::Partition& partition : {kEvents, kAccounts}) {
+    Node::Status status = node.Reassign(partition, replicas);
+    if (status.ok()) status = node.Elect(partition, Node::Cluster::Election::kPreferred);
+    if (!status.ok() && status.code != Replicas::Code::kStale) return status;
+  }
+  return {};
+}
+
 Node::Status Execute(Node& node, const Words& words, std::string& result) {
   const std::string& command = words[0];
   if (command == "transfer") return Transfer(node, words, result);
@@ -112,9 +122,7 @@ Node::Status Execute(Node& node, const Words& words, std::string& result) {
   if (command == "close") return node.Close();
   if (command == "widen") return node.WidenTopic(kEvents.topic, std::stoi(words[1]));
   if (command == "replace") return node.Replace(std::stoi(words[1]), std::stoi(words[2]));
-  if (command == "elect") return node.Elect(kAccounts, Node::Cluster::Election::kPreferred);
-  if (command == "reassign")
-    return node.Reassign(kAccounts, {std::stoi(words[1]), std::stoi(words[2]), std::stoi(words[3])});
+  if (command == "lead") return Prefer(node, {std::stoi(words[1]), std::stoi(words[2]), std::stoi(words[3])});
 
   Node::Status status;
   if (command == "create") {

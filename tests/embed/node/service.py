@@ -10,7 +10,8 @@ import urllib.request
 from pathlib import Path
 
 from tests.embed.members.nodes import Node, fields
-from tests.support.program_runs import ROOT, program, wait_until
+from tests.support import program_runs
+from tests.support.program_runs import ROOT, wait_until
 
 
 @functools.cache
@@ -91,8 +92,9 @@ class Etcd:
 class Service:
     """Has the nodes 1, 2 and so on, one on each machine. `options` are arguments of node_process.cc. Call close at the end."""
 
-    def __init__(self, work: Path, machines, *options: str):
+    def __init__(self, work: Path, machines, *options: str, program: Path | None = None):
         self.work, self.machines, self.options = work, dict(enumerate(machines, 1)), options
+        self.program = program or program_runs.program()
         self.nodes: dict[int, Node] = {}
 
     def __getitem__(self, node: int) -> Node:
@@ -103,7 +105,7 @@ class Service:
 
     def command(self, node: int):
         machine = self.machines[node]
-        return (*machine.prefix, program(), f"id={node}", f"directory={machine.home}", f"listen={self.address(node)}", *self.options)
+        return (*machine.prefix, self.program, f"id={node}", f"directory={machine.home}", f"listen={self.address(node)}", *self.options)
 
     def start(self, node: int):
         """Kills the node's last process."""
@@ -134,6 +136,10 @@ class Service:
 
     def describe(self, node: int) -> dict[str, str]:
         return fields(self[node].ask("describe", timeout=10) or "may_restart=false controller=-1 leader=-1")
+
+    def let_lead(self, node: int):
+        self.insist(node, "lead", node, *({1, 2, 3} - {node}))
+        wait_until(lambda: self.wait_until_calm()["leader"] == str(node), self.events)
 
     def wait_until_calm(self) -> dict[str, str]:
         """Waits until all running nodes agree that any of them may restart."""

@@ -107,6 +107,7 @@ class FaultsTest(ProgramTestCase):
             yield from kinds
 
     def test_the_history_is_linearizable_and_each_write_is_there_once(self):
+        print(f"seed {SEED}", flush=True)
         ledger = Ledger(self.service, SEED)
         clients = [ledger.client(node) for node in (1, 1, 2, 2, 3, 3)]
         end, slowest = time.monotonic() + SECONDS, 0.0
@@ -127,7 +128,7 @@ class FaultsTest(ProgramTestCase):
                            self.service.events, seconds=120, step=0.02)
                 slowest = max(slowest, recovery := time.monotonic() - ended)
                 print(f"{fault.__name__} of {victim.name}: all clients succeed after {recovery:.1f} s", flush=True)
-        print(f"seed {SEED}: {sum(len(client.succeeded) for client in clients)} calls have succeeded", flush=True)
+        print(f"{sum(len(client.succeeded) for client in clients)} calls have succeeded", flush=True)
 
         self.assertEqual(ledger.faults(1), [])
         if "SLIPSTREAM_NODE_SECONDS" in os.environ:  # in --all, other tests may slow the machine

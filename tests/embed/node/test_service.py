@@ -51,8 +51,10 @@ class ServiceTest(ProgramTestCase):
         service = self.make_service(f"etcd={self.make_etcd().urls[0]}", "session=3600", "replica.lag.time.max.ms=3600000")
         service.start_three()
         for count, role in enumerate(("follower", "leader", "controller")):
-            state = service.wait_until_calm()
-            victim = int(state.get(role) or min({"1", "2", "3"} - {state["leader"], state["controller"]}))
+            controller = int(service.wait_until_calm()["controller"])
+            leader, follower = {1, 2, 3} - {controller}
+            service.let_lead(leader)
+            victim = {"follower": follower, "leader": leader, "controller": controller}[role]
             service[victim].kill()
             self.assertEqual(self.transfer(service, victim % 3 + 1, role), count)
             service.start(victim)

@@ -1,0 +1,2 @@
+// The README's program.
+#include "embed_it.inc"

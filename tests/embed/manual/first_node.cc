@@ -1,0 +1,2 @@
+// The first program of the page on Node.
+#include "a_first_node.inc"
