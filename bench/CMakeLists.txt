@@ -14,7 +14,11 @@ function(slipstream_benchmarks folder cost library)
   slipstream_use_level(${folder}_bench O2)
   target_link_libraries(${folder}_bench PRIVATE ${library} slipstream_options benchmark::benchmark_main)
   # Every benchmark runs as a test, so that none of them rots. Sizes and arguments that would take long are left out.
-  slipstream_add_test(${folder}_bench_smoke ${cost} FOLDER bench LABELS all quick TIMEOUT 1500 NEEDS ${folder}_bench
+  set(labels all quick)
+  if(cost GREATER_EQUAL 20)
+    set(labels long)
+  endif()
+  slipstream_add_test(${folder}_bench_smoke ${cost} FOLDER bench LABELS ${labels} TIMEOUT 1500 NEEDS ${folder}_bench
     COMMAND ${folder}_bench --benchmark_min_time=0.001 "--benchmark_filter=-partitions:100*000(/|$)|SessionFetch/partitions:1000$|IsrChange/partitions:1000/|MiB:4096|keys:(200000|[15]000000)|logs:8|NewTopic/logs:1000|trouble:[023]/")
   set_tests_properties(${folder}_bench_smoke PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 endfunction()
@@ -48,7 +52,7 @@ slipstream_add_test(floor_smoke 15 FOLDER bench LABELS all bindings TIMEOUT 900 
 add_executable(append_replica EXCLUDE_FROM_ALL compare/appends/append_replica.cc)
 target_compile_options(append_replica PRIVATE -O2)
 target_link_libraries(append_replica PRIVATE slipstream_replicas slipstream_options)
-slipstream_add_test(appends_smoke 40 FOLDER bench LABELS all bindings TIMEOUT 900 NEEDS append_replica slipstream_c
+slipstream_add_test(appends_smoke 40 FOLDER bench LABELS long bindings TIMEOUT 900 NEEDS append_replica slipstream_c
   ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:slipstream>
   COMMAND ${PROJECT_SOURCE_DIR}/scripts/compare appends --languages --only durable-64 --scale 0.01 --rounds 1)
 

@@ -8,6 +8,8 @@ and the faster one counts.
 "library" is C++. --languages adds leaders in C, Rust and Go, and takes the rows with a star. "goroutines" have a goroutine for each write
 in flight, which waits for its result. The others' calls return at once.
 
+--node measures the same rows through a Node. In those with "follower", the writers are in a process that does not lead.
+
 Each round starts with empty logs. CPU time is that of all three processes, unless the leader is named. The fsyncs of all three are
 counted after the timed window, which needs ext4 and a perf that may use tracepoints. Otherwise, and in memory, their column has a dash.
 """
@@ -30,6 +32,9 @@ from bench.compare.replication.trial import LIBRARY, Case, Trial
 
 DRAGONBOAT, OTHER_LIBRARY = "dragonboat", f"{LIBRARY}, {OTHER}"
 IN_C, IN_RUST, IN_GO, GO_GOROUTINES, DRAGONBOAT_GOROUTINES = "c", "rust", "go", "go-goroutines", "dragonboat-goroutines"
+NODE, NODE_FOLLOWER, DRAGONBOAT_FOLLOWER = "node", "node-follower", "dragonboat-follower"
+VARIABLES = {GO_GOROUTINES: {"WRITERS": "goroutines"}, DRAGONBOAT_GOROUTINES: {"WRITERS": "goroutines"},
+             NODE: {"LEADER": "1"}, NODE_FOLLOWER: {"LEADER": "2"}, DRAGONBOAT_FOLLOWER: {"LEADER": "2"}}
 # Bytes, writes in flight and partitions, by the end of a row's name.
 WORK = {"1": (128, 1, 1), "64": (128, 64, 1), "1024": (128, 1024, 1),
         **{f"{in_flight}x{partitions}": (128, in_flight, partitions) for partitions in (16, 256, 1000) for in_flight in (64, 1024)},
@@ -48,14 +53,14 @@ def shape_of(load: Load) -> str:
 
 def variants_of(who: str, directory: pathlib.Path, beside: pathlib.Path | None) -> list[Programs]:
     output = directory / who.replace(" ", "")
-    writers = {"WRITERS": "goroutines"} if who in (GO_GOROUTINES, DRAGONBOAT_GOROUTINES) else {}
-    if who in (DRAGONBOAT, DRAGONBOAT_GOROUTINES):
+    variables = VARIABLES.get(who, {})
+    if who.startswith(DRAGONBOAT):
         replica = dragonboat_replica(output)
-        return [Programs(replica, replica, writers | {"STORE": store}) for store in ("pebble", "tan")]
+        return [Programs(replica, replica, variables | {"STORE": store}) for store in ("pebble", "tan")]
 
     replica = replica_of(beside, output) if beside and who == OTHER_LIBRARY else this_replica(directory / "replica")
     leaders: dict[str, Callable[[pathlib.Path], pathlib.Path]] = {IN_C: c_leader, IN_RUST: rust_leader, IN_GO: go_leader, GO_GOROUTINES: go_leader}
-    return [Programs(leaders[who](output) if who in leaders else replica, replica, writers)]
+    return [Programs(leaders[who](output) if who in leaders else replica, replica, variables)]
 
 
 def best_round(trial: Trial, variants: Sequence[Programs], load: Load) -> Figures:
@@ -74,6 +79,8 @@ CASE = Case("appends", "three replicas, one call for each write", run, [shape_of
 LANGUAGES = dataclasses.replace(CASE, name="languages", title="three replicas, with the leader in each language",
                                 shapes=[shape_of(LOADS[name]) for name in IN_EACH_LANGUAGE],
                                 contenders=(LIBRARY, IN_C, IN_RUST, IN_GO, DRAGONBOAT, GO_GOROUTINES, DRAGONBOAT_GOROUTINES))
+NODES = dataclasses.replace(LANGUAGES, name="nodes", title="three nodes, with the writers on the leader or on a follower",
+                            contenders=(LIBRARY, NODE, NODE_FOLLOWER, DRAGONBOAT_FOLLOWER))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -81,6 +88,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = "rows:\n" + "\n".join(rows)
     parser.add_argument("--only", action="append", choices=LOADS, metavar="ROW", help="measure only this row; can be repeated")
     parser.add_argument("--languages", action="store_true", help="compare the languages")
+    parser.add_argument("--node", action="store_true", help="compare the Append of a Node")
     parser.add_argument("--who", action="append", choices=LANGUAGES.contenders, help="measure only this one; can be repeated")
     parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM",
                         help="measure the library of another slipstream too: PREFIX/bin/slipstream, or one with append_replica beside it")
@@ -89,10 +97,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def main(options: argparse.Namespace) -> None:
     case = LANGUAGES if options.languages or not set(options.who or ()) <= set(CASE.contenders) else CASE
-    wanted = [*(options.who or LANGUAGES.contenders), *([OTHER_LIBRARY] if options.beside else [])]
+    case = NODES if options.node else case
+    wanted = [*(options.who or (*LANGUAGES.contenders, *NODES.contenders)), *([OTHER_LIBRARY] if options.beside else [])]
     shapes = [shape_of(load) for name, load in LOADS.items() if name in options.only] if options.only else case.shapes
     if not set(shapes) <= set(case.shapes):
-        raise SystemExit(f"scripts/compare appends: other languages are measured only in the rows {', '.join(IN_EACH_LANGUAGE)}")
+        raise SystemExit(f"scripts/compare appends: other languages and nodes are measured only in the rows {', '.join(IN_EACH_LANGUAGE)}")
 
     case = dataclasses.replace(case, run=functools.partial(run, beside=options.beside and options.beside.resolve()))
     run_and_report([Job(case, shapes, [who for who in case.contenders if who in wanted])], options, options.beside)

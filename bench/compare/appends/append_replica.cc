@@ -1,6 +1,7 @@
 // One replica of three on the public library, for scripts/compare appends. replicas.py describes its arguments and
-// commands. The roles are fixed, so no controller runs, and all three replicas stay in the ISR.
-#include <slipstream/replicas.h>
+// commands. The roles are fixed, so no controller runs, and all three replicas stay in the ISR. With the variable
+// LEADER it is a Node instead, and the node with that id leads.
+#include <slipstream/node.h>
 
 #include <algorithm>
 #include <atomic>
@@ -15,11 +16,12 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace {
 
-using slipstream::Replicas;
+using slipstream::Node, slipstream::Replicas;
 using Clock = std::chrono::steady_clock;
 
 constexpr int32_t kLeader = 1;
@@ -83,17 +85,39 @@ std::unique_ptr<Replicas> OpenReplicas(const Settings& settings) {
   return replicas;
 }
 
+std::unique_ptr<Node> OpenNode(const Settings& settings) {
+  std::unique_ptr<Node> node;
+  Check(Node::Open({.id = settings.id,
+                    .directory = settings.directory,
+                    .listen = std::format("127.0.0.1:{}", settings.first_port + settings.id - 1),
+                    .controller = std::format("1@127.0.0.1:{}", settings.first_port),
+                    .properties = {{"flush.messages", settings.is_durable ? "1" : "none"}}},
+                   node));
+  return node;
+}
+
+void CreateTopic(Node& node, int32_t leader, const Settings& settings) {
+  while (node.cluster().brokers().size() < 3) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  const std::vector<int32_t> replicas = {leader, leader % 3 + 1, (leader + 1) % 3 + 1};
+  Check(
+      node.CreateTopic({.name = kTopic, .replicas = std::vector(static_cast<size_t>(settings.partitions), replicas)}));
+}
+
 int64_t StoredRecords(const Replicas& replicas) {
   int64_t records = 0;
   for (const Replicas::Replica& replica : replicas.replicas()) records += replica.log_end;
   return records;
 }
 
-// Keeps a fixed number of writes in flight. A write is one call of AppendRecord.
+// Keeps a fixed number of writes in flight. A write is one call of AppendRecord, or of Node::Append.
 class Load {
  public:
-  Load(Replicas& replicas, const Settings& settings)
-      : replicas_(replicas), settings_(settings), payload_(settings.bytes, 0), unfinished_(settings.writes_in_flight) {
+  Load(Replicas* replicas, Node* node, const Settings& settings)  // one of the two is nullptr
+      : replicas_(replicas),
+        node_(node),
+        settings_(settings),
+        payload_(settings.bytes, 0),
+        unfinished_(settings.writes_in_flight) {
     std::ranges::generate(payload_, [random = std::mt19937()]() mutable { return static_cast<char>(random()); });
     for (int i = 0; i < settings.writes_in_flight; ++i)
       writers_.push_back({.first = i % settings.partitions, .partition = i % settings.partitions});
@@ -122,11 +146,12 @@ class Load {
 
   void Write(Writer& writer) {
     writer.began = Clock::now();
-    replicas_.AppendRecord({.partition = {kTopic, writer.partition}, .value = payload_},
-                           [this, &writer](const Replicas::Status& status, int64_t) {
-                             Check(status);
-                             OnAcknowledged(writer);
-                           });
+    const auto done = [this, &writer](const Replicas::Status& status, int64_t) {
+      Check(status);
+      OnAcknowledged(writer);
+    };
+    if (node_ != nullptr) return node_->Append({.partition = {kTopic, writer.partition}, .value = payload_}, done);
+    replicas_->AppendRecord({.partition = {kTopic, writer.partition}, .value = payload_}, done);
   }
 
   void OnAcknowledged(Writer& writer) {
@@ -140,7 +165,8 @@ class Load {
     Write(writer);
   }
 
-  Replicas& replicas_;
+  Replicas* const replicas_;
+  Node* const node_;
   const Settings& settings_;
   std::string payload_;
   std::vector<Writer> writers_;
@@ -161,8 +187,10 @@ void FinishAndReport(Load& load) {
 
 int main(int argc, char** argv) {
   const Settings settings = ParseArguments({argv + 1, argv + argc});
-  const std::unique_ptr<Replicas> replicas = OpenReplicas(settings);
-  Load load(*replicas, settings);
+  const char* const leader = std::getenv("LEADER");  // NOLINT(concurrency-mt-unsafe): no thread runs yet
+  const std::unique_ptr<Node> node = leader != nullptr ? OpenNode(settings) : nullptr;
+  const std::unique_ptr<Replicas> replicas = node == nullptr ? OpenReplicas(settings) : nullptr;
+  Load load(replicas.get(), node.get(), settings);
 
   // Reading std::cin flushes std::cout.
   for (std::string command; std::getline(std::cin, command);) {
@@ -171,13 +199,15 @@ int main(int argc, char** argv) {
       continue;
     }
 
+    if (command == "write" && node != nullptr) CreateTopic(*node, std::stoi(leader), settings);
     if (command == "write")
       load.Start();
     else if (command == "record" || command == "stop")
       load.set_recording(command == "record");
     else if (command != "count")
       Fail("unknown command '" + command + "'");
-    std::cout << (settings.id == kLeader ? load.acknowledged() : StoredRecords(*replicas)) << '\n';
+    std::cout << (settings.id == kLeader ? load.acknowledged() : StoredRecords(node ? node->replicas() : *replicas))
+              << '\n';
   }
   std::_Exit(0);  // writes may be in flight, and nobody needs the logs
 }

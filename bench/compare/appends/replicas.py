@@ -150,7 +150,7 @@ def measure_round(trial: Trial, programs: Programs, load: Load) -> Figures:
         first_writes = 3 * max(load.in_flight, load.partitions)  # a log's first write creates files
         wait_until(lambda: all(replica.count() > first_writes for replica in replicas), "the first writes on each replica", step=0.02)
         keep_writing(leader, load, trial.seconds(WARM_UP_SECONDS))
-        wait_until(lambda: not any(directory.glob("*/slipstream-journal/*.tmp")), "the journals, which a broker makes once", step=0.05)
+        wait_until(lambda: not any(directory.glob("**/slipstream-journal/*.tmp")), "the journals, which a broker makes once", step=0.05)
         figures = time_window(replicas, load, trial.seconds(WINDOW_SECONDS))
         if load.is_durable and can_count_fsyncs(trial.directory):
             figures |= count_fsyncs(replicas, load, trial.seconds(FSYNC_SECONDS))

@@ -1,4 +1,5 @@
 // One dragonboat replica of three, for scripts/compare appends. STORE=tan chooses Tan instead of Pebble.
+// LEADER=2 lets another replica lead than the one with the writers.
 package main
 
 import (
@@ -6,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +22,13 @@ import (
 )
 
 const writeTimeout = 10 * time.Minute
+
+func leader() uint64 {
+	if id, err := strconv.ParseUint(os.Getenv("LEADER"), 10, 64); err == nil {
+		return id
+	}
+	return load.Leader
+}
 
 // A state machine that only counts its entries.
 type counter struct{ applied *atomic.Int64 }
@@ -67,7 +76,7 @@ func startHost(l *load.Load, applied *atomic.Int64) *dragonboat.NodeHost {
 	if l.Partitions > 16 {
 		replica.HeartbeatRTT = 10 // or heartbeats would be much of the work
 	}
-	if l.ID == load.Leader {
+	if replica.ReplicaID == leader() {
 		replica.ElectionRTT = 2*replica.HeartbeatRTT + 6 // so that it wins each election
 	}
 	for shard := range l.Partitions {
@@ -77,10 +86,10 @@ func startHost(l *load.Load, applied *atomic.Int64) *dragonboat.NodeHost {
 	return host
 }
 
-// Returns a session for each shard, once this host leads them all.
+// Returns a session for each shard, once they all have their leader.
 func awaitElections(host *dragonboat.NodeHost, shards int) (sessions []*client.Session) {
 	for shard := range uint64(shards) {
-		for id := uint64(0); id != load.Leader; time.Sleep(time.Millisecond) {
+		for id := uint64(0); id != leader(); time.Sleep(time.Millisecond) {
 			id, _, _, _ = host.GetLeaderID(shard + 1)
 		}
 		sessions = append(sessions, host.GetNoOPSession(shard+1))
