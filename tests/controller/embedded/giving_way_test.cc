@@ -110,7 +110,22 @@ TEST_F(GivingWayTest, El23_ALeaderWithoutItsTableGivesWayLate) {
   EXPECT_EQ(led().isr.size(), 3U);
 }
 
-TEST_F(GivingWayTest, El23_AReplicaWithoutItsTableHoldsNoReassignment) {
+TEST_F(GivingWayTest, El25_AReassignmentKeepsTheLastTableThatServes) {
+  Propose({BrokerId{1}, BrokerId{2}, BrokerId{3}});
+  for (const int32_t id : {2, 3}) members.at(id).core.SetHealth({.without_table = {orders_}});
+  Settle();
+  ASSERT_TRUE(cluster->Reassign(orders_, {BrokerId{2}, BrokerId{3}}).ok());
+  Pass();
+  EXPECT_EQ(cluster->image().partitions.at(orders_).replicas.size(), 3U);
+  EXPECT_EQ(led().leader, BrokerId{1});
+
+  members.at(3).core.SetHealth({});
+  Settle();
+  EXPECT_EQ(cluster->image().partitions.at(orders_).replicas, (std::vector{BrokerId{2}, BrokerId{3}}));
+  EXPECT_EQ(led().leader, BrokerId{3});
+}
+
+TEST_F(GivingWayTest, El25_OneTableThatServesIsEnough) {
   Propose({BrokerId{1}, BrokerId{2}, BrokerId{3}});
   members.at(2).core.SetHealth({.without_table = {orders_}, .long_without_table = {orders_}});
   Settle();
