@@ -24,6 +24,7 @@ NODES = (1, 2, 3)
 FAULTS = {"a follower is killed": (False, False, False), "the leader is killed": (True, False, False),
           "the leader is killed, and was the controller": (True, True, False), "a follower is frozen": (False, False, True),
           "the leader is frozen": (True, False, True)}
+COLUMNS = ("Node, median", "Node, longest", "dragonboat, median", "dragonboat, longest")
 WATCH_SECONDS = 1.0  # before the fault, and after writes have resumed
 
 
@@ -92,4 +93,4 @@ def main(options: argparse.Namespace) -> None:
                 with running(program, is_raft, options.dir) as service:
                     pauses[is_raft].append(measure_pause(service, choose_victim(service, is_raft, leads, controls), is_frozen))
             keep(rows, [name, *(f"{figure(each) * 1000:.0f}" for each in pauses.values() for figure in (statistics.median, max))])
-    report(f"Pause of writes in ms, in {options.rounds} rounds", ["fault", "Node, median", "longest", "dragonboat, median", "longest"], rows)
+    report(f"Pause of writes in ms, in {options.rounds} rounds", ["fault", *COLUMNS], rows)

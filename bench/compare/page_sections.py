@@ -5,7 +5,7 @@ import shlex
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from bench.compare import appends, mirror_lag
+from bench.compare import appends, crashes, mirror_lag
 from bench.compare.appends import replicas
 from bench.compare.copies import FRANZ_GO
 from bench.compare.failover.transitions import ELECTION, KILL, RETURN, STEADY, shape_of
@@ -35,6 +35,7 @@ TRANSITIONS = (STEADY, ELECTION, KILL, RETURN)
 RUNS = {
     "appends": Run("appends", "--scale 0.01 --rounds 1"),
     "languages": Run("appends --languages", "--scale 0.01 --rounds 1"),
+    "crashes": Run("crashes --rounds 3", "--rounds 1"),
     "embedders": Run("replication --only c-broker --only go-broker", "--scale 0.01 --rounds 1"),
     "clients": Run("replication --only java --who lead --who library --who kafka --kafka-warm-up 45", "--scale 0.01 --rounds 1"),
     "floor": Run("replication --only floor --who bare --who lead", "--scale 0.01 --rounds 1"),
@@ -127,6 +128,11 @@ def beside_dragonboat(results: Results) -> str:
                "of writes if that is sooner; median of 3.")
     return section("appends", caption, ["load", "writes/s", "dragonboat", "ratio", "p99, µs", "dragonboat", "CPU for a write, µs", "dragonboat"],
                    [row(shape) for shape in appends.CASE.shapes])
+
+
+def pauses_after_crashes(results: Results) -> str:
+    rows = [[fault, *results.cells(crashes.COLUMNS, fault)] for fault in crashes.FAULTS]
+    return section("crashes", "the pause in ms.", ["fault", *crashes.COLUMNS], rows)
 
 
 def languages(results: Results) -> str:
@@ -302,6 +308,7 @@ class Section(NamedTuple):
 SECTIONS = {
     "appends": Section("appends", beside_dragonboat),
     "languages": Section("languages", languages),
+    "crashes": Section("crashes", pauses_after_crashes),
     "embedders": Section("embedders", beside_lead),
     "clients": Section("clients", clients),
     "floor": Section("floor", beside_bare),

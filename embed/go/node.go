@@ -146,7 +146,7 @@ func withCause(ctx context.Context, err error) error {
 // itself, and names the cause. If the context is cancelled, the error has the code abandoned, and ended gets its value later.
 func waitFor[T any](ctx context.Context, abandoned Code, begin func() error, ended <-chan T, isAbandoned *bool) (result T, err error) {
 	if ctx.Err() != nil {
-		return result, withCause(ctx, &Error{Unavailable, unknownServerError, "the call has not begun"})
+		return result, withCause(ctx, &Error{Unavailable, unknownServerError, "the context has ended, and nothing is stored"})
 	}
 	if err := begin(); err != nil {
 		return result, err

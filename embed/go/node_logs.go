@@ -62,9 +62,23 @@ func (n *Node) Read(ctx context.Context, partition Partition, offset int64, wait
 	if err := partition.check(); err != nil {
 		return nil, offset, err
 	}
+	if timeout := timeoutOf(ctx); timeout > 0 { // the other half is for finding the leader
+		wait = min(wait, time.Duration(timeout)*time.Millisecond/2)
+	}
+	for end := time.Now().Add(wait); ; {
+		records, next, err = n.readOnce(ctx, partition, offset, min(max(time.Until(end), 0), readWaitMax))
+		if err != nil || next != offset || time.Until(end) <= 0 {
+			return records, next, err
+		}
+	}
+}
+
+// The library cannot cancel a read, so one that nobody awaits must end soon.
+const readWaitMax = 2 * time.Second
+
+func (n *Node) readOnce(ctx context.Context, partition Partition, offset int64, wait time.Duration) (records []Record, next int64, err error) {
 	timeout := timeoutOf(ctx)
 	if timeout > 0 { // the library counts it after the wait
-		wait = min(wait, time.Duration(timeout)*time.Millisecond/2)
 		timeout = max(1, timeout-durationToC(wait))
 	}
 

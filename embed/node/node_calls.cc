@@ -2,6 +2,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "embed/node/node_engine.h"
@@ -10,6 +11,7 @@ namespace slipstream::node {
 namespace {
 
 constexpr std::chrono::milliseconds kViewDelayMax{1'000};
+constexpr int kProblemsInError = 2;
 
 // A leader waits only for kAttemptTime, so a longer wait takes several requests.
 asio::awaitable<Response> ReadUntil(Caller& caller, Node::ReadRequest request, Time wait_end) {
@@ -113,6 +115,11 @@ Response NodeEngine::Administer(Order order, Time deadline) {
         });
   });
 
+  if (result.status.code == Code::kUnavailable) {
+    absl::StrAppend(&result.status.message, ". This node is of the cluster '", cluster_id_, "'");
+    for (const std::string& problem : health().problems | std::views::take(kProblemsInError))
+      absl::StrAppend(&result.status.message, "; ", problem);
+  }
   // The caller's next step should see the change.
   if (result.status.ok()) {
     member_->ReportNow();

@@ -2,12 +2,15 @@
 #include "embed/node/node_engine.h"
 
 #include <absl/strings/str_cat.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <thread>
 #include <utility>
 
 #include "embed/replicas/leader_ports.h"
 #include "log/base/status.h"
+#include "session/security/tls_context.h"
 
 namespace slipstream::node {
 namespace {
@@ -27,6 +30,20 @@ absl::Status CheckNodeOptions(const Node::Options& options) {
   if (options.session_timeout < kNodeSessionMin || options.session_timeout > kNodeSessionMax)
     return refuse("session_timeout must be 100 ms to 24 hours");
   return absl::OkStatus();
+}
+
+// Such a node could follow, and would be elected, but no other node would accept it as a leader.
+absl::Status CheckOwnCertificate(const SecurityConfig& security, const std::string& address) {
+  if (!security.uses_tls() || !security.tls.verify_host_name) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const Endpoint own, ParseEndpoint(address));
+  SLIP_ASSIGN_OR_RETURN(const TlsContext context, TlsContextFor(security.tls, TlsRole::kClient));
+  X509* const certificate = SSL_CTX_get0_certificate(context.get());
+  if (certificate == nullptr || X509_check_ip_asc(certificate, own.host.c_str(), 0) == 1 ||
+      X509_check_host(certificate, own.host.data(), own.host.size(), 0, nullptr) == 1)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("this node's certificate does not name ", own.host,
+                   ", where the others reach it: add that to its subjectAltName, or listen on a name that it has"));
 }
 
 controller::Member::Options ToMemberOptions(const Node::Options& options) {
@@ -76,6 +93,7 @@ absl::StatusOr<std::unique_ptr<ControllerStore>> NodeEngine::ChooseStore(const N
 Status NodeEngine::Open(const Node::Options& options) {
   if (const absl::Status checked = CheckNodeOptions(options); !checked.ok()) return ToStatus(checked);
   self_ = BrokerId{options.id};
+  cluster_id_ = options.cluster_id;
   absl::StatusOr<std::unique_ptr<ControllerStore>> store = ChooseStore(options);
   if (!store.ok()) return ToStatus(store.status());
 
@@ -89,11 +107,15 @@ Status NodeEngine::Open(const Node::Options& options) {
     return Failure(Code::kInvalidArgument, absl::StrCat("other nodes cannot reach ", address,
                                                         ": listen on this node's name or address, or set the property "
                                                         "advertised.host.name"));
+  if (!is_alone_)
+    if (const absl::Status named = CheckOwnCertificate(member_->engine().client_config().security, address);
+        !named.ok())
+      return ToStatus(named);
 
   const node::Serve serve = std::bind_front(&NodeEngine::Serve, this);
   const Peers::Config peers{self_, options.cluster_id, member_->engine().client_config(), serve};
-  tables_.emplace(replicas(), std::filesystem::absolute(options.directory / kTablesFolder), options.table_backend,
-                  [this](const std::string& text) { Notice(NoticeSeverity::kWarning, text); });
+  tables_.emplace(replicas(), member_->engine().tables(), std::filesystem::absolute(options.directory / kTablesFolder),
+                  options.table_backend, [this](const std::string& text) { Notice(NoticeSeverity::kWarning, text); });
   leader_.emplace(thread_.io(), self_, replicas(), *tables_, whereabouts_);
   caller_.emplace(thread_.io(), peers, whereabouts_);
   appender_.emplace(thread_, *caller_, figures_);

@@ -62,6 +62,7 @@ class NodeEngine {
   void Notice(NoticeSeverity severity, std::string text);
 
   BrokerId self_;
+  std::string cluster_id_;
   int32_t essential_node_ = -1;
   bool is_alone_ = false;
   std::atomic<uint64_t> last_transaction_{Uuid::Random().low >> 1};

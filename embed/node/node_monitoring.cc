@@ -28,7 +28,7 @@ const char* ExplainPhase(embedded::MemberPhase phase) {
 }
 
 // Returns true if the partition takes writes.
-bool CheckPartition(const controller::View::Partition& partition, std::vector<std::string>& problems) {
+bool CheckPartition(const controller::View::Partition& partition, bool is_alone, std::vector<std::string>& problems) {
   const Replicas::State& state = partition.state;
   const auto report = [&](absl::string_view what, const std::vector<int32_t>& nodes) {
     if (!nodes.empty())
@@ -45,6 +45,8 @@ bool CheckPartition(const controller::View::Partition& partition, std::vector<st
   }
   report(has_enough ? "is not in sync on" : "takes no writes, because it is not in sync on", behind);
   report("has a table that is loading, a damaged log, or has not reported yet on", partition.unfit);
+  if (!is_alone && replicas <= std::max(state.min_isr, 1))
+    report("has no replica to spare, so Reassign it to more. Its writes stop without", state.replicas);
   return has_enough;
 }
 
@@ -133,7 +135,7 @@ Node::Health NodeEngine::health() {
     controller::View::Topic topic;
     if (!cluster().DescribeTopic(name, topic).ok()) continue;
     for (const controller::View::Partition& partition : topic.partitions)
-      health.is_ready = CheckPartition(partition, problems) && health.is_ready;
+      health.is_ready = CheckPartition(partition, is_alone_, problems) && health.is_ready;
   }
   problems.append_range(tables_->problems());
   for (const Replicas::Partition& partition : replicas().unwritable())

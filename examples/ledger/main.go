@@ -35,6 +35,9 @@ func main() {
 	http.HandleFunc("POST /replace/{old}/{new}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, "done", node.Replace(r.Context(), int32(number(r.PathValue("old"))), int32(number(r.PathValue("new")))))
 	})
+	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "the ledger is still starting, or has no such path", http.StatusServiceUnavailable)
+	})
 	go func() { log.Fatal(http.ListenAndServe(*serve, nil)) }()
 
 	accounts, err := node.Table(ctx, "accounts")

@@ -10,6 +10,7 @@
 #include "log/base/kernel_random.h"
 #include "session/client/backoff.h"
 #include "session/producer/batch_sender_state.h"
+#include "session/producer/producer_expiry.h"
 #include "session/producer/record_fate.h"
 #include "session/wire/error_status.h"
 
@@ -20,15 +21,6 @@ ClientConfig PatientFor(ClientConfig client, std::chrono::milliseconds request_t
   // The leader gives up first, and its response says why.
   client.request_timeout = std::max(client.request_timeout, request_timeout + std::chrono::seconds(5));
   return client;
-}
-
-// A leader forgets a producer whose last records are older than producer.id.expiration.ms (24 hours by default). It
-// goes by their timestamps, so while old records are copied it may do so at any time.
-constexpr std::chrono::hours kProducerKept{1};
-
-bool MayBeForgotten(Timestamp last_record) {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now - kProducerKept).count() > last_record.value;
 }
 
 BrokerId LeaderIn(const TopicMetadata* topic, int32_t partition) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/record/record_batch.h"
+#include "session/producer/producer_expiry.h"
 #include "session/wire/kafka_error.h"
 
 namespace slipstream::node {
@@ -39,14 +40,19 @@ asio::awaitable<Caller::Tried> Caller::Retry(const Plan& plan) {
         const auto now = plan.find();
         return std::holds_alternative<Destination>(now) && std::get<Destination>(now) == *to;
       };
-      tried.last = co_await peers_.Ask(to->peer, plan.make(to->term, tried.may_have_effect),
-                                       std::min(plan.deadline, Now() + 3 * kAttemptTime), is_current);
+      Response response = co_await peers_.Ask(to->peer, plan.make(to->term, tried.may_have_effect),
+                                              std::min(plan.deadline, Now() + 3 * kAttemptTime), is_current);
+      // A try that the deadline has cut short knows less of the cause than the one before.
+      const bool is_cut_short = response.outcome != Outcome::kFinal && Now() >= plan.deadline;
+      if (is_cut_short && pause != kFirstRetryPause) response.status = tried.last.status;
+      tried.last = std::move(response);
     } else {
       tried.last = std::get<Response>(found);
     }
     if (tried.last.outcome == Outcome::kFinal) break;
 
     tried.may_have_effect = tried.may_have_effect || tried.last.outcome == Outcome::kUnknown;
+    if (tried.may_have_effect && !plan.may_repeat()) break;
     co_await SleepUntil(std::min(plan.deadline, Now() + pause));
     pause = std::min(2 * pause, plan.pause_max);
   }
@@ -97,7 +103,8 @@ asio::awaitable<Response> Caller::Store(Write write, Bytes batch, Producer& prod
   const Plan plan{
       .find = [this, partition = write.term.partition, began_at] { return FindLeader(partition, began_at); },
       .make = make,
-      .deadline = deadline};
+      .deadline = deadline,
+      .may_repeat = [newest = RecordBatchView(batch).max_timestamp()] { return !MayBeForgotten(newest); }};
   Tried tried;
   for (;;) {
     StampProducer(batch, {producer.id, /*producer_epoch=*/0, producer.next_sequence});
@@ -139,12 +146,32 @@ asio::awaitable<Response> Caller::Administer(Order order, Time deadline) {
     if (const std::optional<Peer> controller = whereabouts_.controller()) return Destination{*controller};
     return NotDone(absl::StrCat("no node is the controller. ", whereabouts_.store_problem()));
   };
-  const Plan plan{find, [&](const Term&, bool) -> Request { return order; }, deadline, kOrderPauseMax};
+  const std::optional<Uuid> known_id = FindTopicId(order);
+  const auto make = [&](const Term&, bool is_repeated) -> Request {
+    if (auto* const deletion = std::get_if<DeleteTopic>(&order); deletion != nullptr && is_repeated)
+      deletion->only_id = known_id.value_or(Uuid());
+    return order;
+  };
+  const auto may_repeat = [&] { return known_id || !std::holds_alternative<DeleteTopic>(order); };
+  const Plan plan{find, make, deadline, kOrderPauseMax, may_repeat};
   Tried tried = co_await Retry(plan);
 
-  if (tried.last.outcome != Outcome::kFinal) co_return GiveUp(tried.last.status, tried.may_have_effect);
-  if (tried.may_have_effect && ShowsEarlierSuccess(order, tried.last)) tried.last.status = {};
-  co_return std::move(tried.last);
+  Response& last = tried.last;
+  if (last.outcome != Outcome::kFinal) co_return GiveUp(last.status, tried.may_have_effect);
+  const bool was_there = known_id && Has(last, KafkaError::kTopicAlreadyExists);
+  if (!tried.may_have_effect || last.status.ok() || was_there) co_return std::move(last);
+  if (!ShowsEarlierSuccess(order, last)) co_return GiveUp(last.status, /*may_have_effect=*/true);
+  last.status = {};
+  co_return std::move(last);
+}
+
+std::optional<Uuid> Caller::FindTopicId(const Order& order) const {
+  Replicas::Partition first;
+  if (const auto* const creation = std::get_if<Cluster::NewTopic>(&order)) first.topic = creation->name;
+  if (const auto* const deletion = std::get_if<DeleteTopic>(&order)) first.topic = deletion->topic;
+  const std::shared_ptr<const Routes> routes = whereabouts_.routes();
+  const Route* const route = embedded::Find(routes->partitions, first);
+  return route == nullptr ? std::nullopt : std::optional(route->term.topic_id);
 }
 
 }  // namespace slipstream::node

@@ -47,6 +47,7 @@ class Caller {
     std::function<Request(const Term& term, bool is_repeated)> make;
     Time deadline;
     std::chrono::milliseconds pause_max{50};
+    std::function<bool()> may_repeat = [] { return true; };  // after an unknown outcome
   };
   struct Tried {
     Response last;
@@ -55,6 +56,7 @@ class Caller {
 
   asio::awaitable<Tried> Retry(const Plan& plan);
   std::variant<Destination, Response> FindLeader(const Replicas::Partition& partition, Time began_at) const;
+  std::optional<Uuid> FindTopicId(const Order& order) const;  // of the topic that it creates or deletes
   Response GiveUp(const Status& last, bool may_have_effect) const;
 
   Peers peers_;

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "log/base/parse_json.h"
 #include "log/base/status.h"
 #include "log/io/file_io.h"
 
@@ -89,7 +90,7 @@ absl::StatusOr<nlohmann::json> EtcdClient::Post(const std::string& method, const
   }
 
   SLIP_ASSIGN_OR_RETURN(const WebResponse response, session_.Send(web, never_stop_));
-  nlohmann::json json = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+  nlohmann::json json = ParseJsonOrNull(response.body);
   // A method that streams reports its errors with status 200.
   if (response.status == kHttpOk && json.is_object() && !json.contains("error")) return json;
 

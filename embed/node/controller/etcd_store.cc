@@ -97,7 +97,10 @@ class EtcdStore final : public ControllerStore {
     if (piece.keep_from > 1) changes.push_back(Delete(PiecesBelow(piece.keep_from)));
 
     SLIP_ASSIGN_OR_RETURN(const bool is_stored, Transact(conditions, changes));
-    return is_stored ? absl::OkStatus() : absl::AbortedError("etcd has refused a change: another node has taken over");
+    return is_stored
+               ? absl::OkStatus()
+               : absl::AbortedError(
+                     "etcd has refused a change: another node has taken over, or etcd has gone back to an older state");
   }
 
   absl::Status Copy(const std::vector<Cluster::Piece>& pieces) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "embed/replicas/conversions.h"
+
 namespace slipstream::node {
 namespace {
 
@@ -56,7 +58,12 @@ struct OrderTaker {
   Response operator()(const WidenTopic& order) const {
     return RetryIfUnavailable(cluster.WidenTopic(order.topic, order.partitions));
   }
-  Response operator()(const DeleteTopic& order) const { return Final(cluster.DeleteTopic(order.topic)); }
+  Response operator()(const DeleteTopic& order) const {
+    Cluster::Partition first;
+    const bool is_another = !order.only_id.IsZero() && cluster.DescribePartition({order.topic}, first).ok() &&
+                            ToUuid(first.state.topic_id) != order.only_id;
+    return is_another ? Response() : Final(cluster.DeleteTopic(order.topic));
+  }
   Response operator()(const Reassign& order) const {
     return Final(cluster.Reassign(order.partition, order.replicas, order.throttle));
   }

@@ -76,10 +76,14 @@ void LeaderService::ServeWrite(Write write, Respond respond) {
 void LeaderService::ServeLookup(Lookup lookup, Respond respond) {
   const std::optional<Led> led = Admit(lookup.term, /*needs_table=*/true, respond);
   if (!led) return;
-  led->table->AsyncBarrier(kAttemptTime, [table = led->table, lookup = std::move(lookup), respond = std::move(respond)](
-                                             const Status& status, int32_t /*leader_epoch*/) {
+  auto finish = [table = led->table, lookup = std::move(lookup), respond = std::move(respond)](const Status& status) {
     respond(status.ok() ? LookUp(*table, lookup) : NotDone(status));
-  });
+  };
+  // Large values and a table on the disk must not hold up the thread that ends the barrier.
+  led->table->AsyncBarrier(kAttemptTime,
+                           [&io = io_, finish = std::move(finish)](const Status& status, int32_t) mutable {
+                             asio::post(io, std::bind_front(std::move(finish), status));
+                           });
 }
 
 void LeaderService::ServeRead(const ReadLog& read, Respond respond) {

@@ -22,9 +22,13 @@ std::optional<Replicas::Partition> PartitionOfFolder(const std::string& name) {
 
 }  // namespace
 
-TableKeeper::TableKeeper(Replicas& replicas, std::filesystem::path directory, Table::Backend backend,
-                         std::function<void(const std::string&)> warn)
-    : replicas_(replicas), directory_(std::move(directory)), backend_(std::move(backend)), warn_(std::move(warn)) {
+TableKeeper::TableKeeper(Replicas& replicas, OpenTables& open_tables, std::filesystem::path directory,
+                         Table::Backend backend, std::function<void(const std::string&)> warn)
+    : replicas_(replicas),
+      open_tables_(open_tables),
+      directory_(std::move(directory)),
+      backend_(std::move(backend)),
+      warn_(std::move(warn)) {
   for (const std::string& name :
        SystemFileIo().List(directory_, /*directories=*/true).value_or(std::vector<std::string>()))
     if (const std::optional<Replicas::Partition> partition = PartitionOfFolder(name)) Open(*partition);
@@ -67,7 +71,13 @@ void TableKeeper::Open(const Replicas::Partition& partition) {
   const std::lock_guard guard(mutex_);
   Kept& kept = tables_[partition];
   kept.table = std::move(table);
-  has_failed_ = has_failed_ || !opened.ok();
+  if (opened.ok()) {
+    open_tables_.Remove(&kept);
+  } else {
+    has_failed_ = true;
+    if (kept.problem.empty()) open_tables_.Add(&kept, {partition.topic, partition.index}, [] {});
+    open_tables_.Set(&kept, TableHealth::kOverdue);
+  }
   const std::string problem =
       opened.ok() ? "" : absl::StrCat("the table of ", Describe(partition), " cannot be opened: ", opened.message);
   if (std::exchange(kept.problem, problem).empty() && !opened.ok()) warn_(problem);
@@ -76,6 +86,7 @@ void TableKeeper::Open(const Replicas::Partition& partition) {
 // A table is only a cache of the log, so a folder that is left or half deleted loses nothing.
 void TableKeeper::Delete(const Replicas::Partition& partition) {
   std::unique_lock lock(mutex_);
+  open_tables_.Remove(&tables_.at(partition));
   const std::shared_ptr<Table> table = tables_.extract(partition).mapped().table;
   lock.unlock();
 

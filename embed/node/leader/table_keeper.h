@@ -12,6 +12,7 @@
 
 #include "embed/callback_thread.h"
 #include "embed/node/transport/routes.h"
+#include "embed/replicas/open_tables.h"
 
 namespace slipstream::node {
 
@@ -19,8 +20,8 @@ namespace slipstream::node {
 class TableKeeper {
  public:
   // Opens the tables that `directory` has, so that the node's first report says which are loading. `replicas`
-  // outlives all tables.
-  TableKeeper(Replicas& replicas, std::filesystem::path directory, Table::Backend backend,
+  // outlives all tables, and `open_tables` is its own.
+  TableKeeper(Replicas& replicas, OpenTables& open_tables, std::filesystem::path directory, Table::Backend backend,
               std::function<void(const std::string&)> warn);
   ~TableKeeper() { Close(); }
 
@@ -36,12 +37,13 @@ class TableKeeper {
   void Delete(const Replicas::Partition& partition);
 
   Replicas& replicas_;
+  OpenTables& open_tables_;
   const std::filesystem::path directory_;
   const Table::Backend backend_;
   const std::function<void(const std::string&)> warn_;
 
   struct Kept {
-    std::shared_ptr<Table> table;  // nullptr: Open has failed
+    std::shared_ptr<Table> table;  // nullptr: Open has failed, and this stands for it in `open_tables_`
     std::string problem;
   };
   mutable std::mutex mutex_;

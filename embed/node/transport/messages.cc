@@ -97,7 +97,7 @@ SLIP_MESSAGE_FIELDS(node::SendReport, m.peer, m.node, m.report);
 SLIP_MESSAGE_FIELDS(node::AwaitReplies, m.peer);
 SLIP_MESSAGE_FIELDS(node::AlterTopic, m.topic, m.changes);
 SLIP_MESSAGE_FIELDS(node::WidenTopic, m.topic, m.partitions);
-SLIP_MESSAGE_FIELDS(node::DeleteTopic, m.topic);
+SLIP_MESSAGE_FIELDS(node::DeleteTopic, m.topic, m.only_id);
 SLIP_MESSAGE_FIELDS(node::Reassign, m.partition, m.replicas, m.throttle);
 SLIP_MESSAGE_FIELDS(node::Elect, m.partition, m.is_unclean);
 SLIP_MESSAGE_FIELDS(node::Replace, m.old_id, m.new_id);

@@ -48,6 +48,7 @@ struct WidenTopic {
 };
 struct DeleteTopic {
   std::string topic;
+  Uuid only_id = {};  // of a repeated order, which must spare a topic that was created again. Zero: any
 };
 struct Reassign {
   Replicas::Partition partition;

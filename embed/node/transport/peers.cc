@@ -15,7 +15,8 @@ namespace slipstream::node {
 namespace {
 
 constexpr size_t kSendersMax = 16;  // for each node
-constexpr size_t kLettersMax = 256, kLetterBytesMax = 4 << 20;
+constexpr size_t kLettersMax = 256;
+constexpr size_t kLetterBytesMax = 4 << 20;  // an envelope takes no more once it has this, in either direction
 constexpr std::chrono::milliseconds kWantedCheckInterval{50};
 
 // These would hold up the requests beside them.
@@ -35,10 +36,18 @@ absl::Status ServeEnvelope(ByteSpan data, const Serve& serve, std::function<void
     std::vector<Response> responses;
     std::atomic<size_t> missing;
     std::function<void(Bytes)> done;
+    std::atomic<size_t> bytes{0};
   };
   const auto all = std::make_shared<Gathered>(std::vector<Response>(requests.size()), requests.size(), std::move(done));
   for (size_t place = 0; place < requests.size(); ++place) {
-    serve(std::move(requests[place]), [all, place](Response response) {
+    const bool is_write = std::holds_alternative<Write>(requests[place]);
+    serve(std::move(requests[place]), [all, place, is_write](Response response) {
+      const size_t bytes =
+          (response.values.empty() ? 0 : SizeOf(response.values)) + response.fetched.records.batches.size();
+      if (bytes > 0 && all->bytes.fetch_add(bytes) > kLetterBytesMax) {
+        response.values.clear();  // those of a conflict only save a read
+        if (!is_write) response = NotDone("other responses have filled the envelope");
+      }
       all->responses[place] = std::move(response);
       if (--all->missing == 0) all->done(EncodeResponses(all->responses));
     });
@@ -60,26 +69,18 @@ void Peers::Close() {
     for (const std::shared_ptr<Connection>& connection : std::exchange(line.idle, {})) connection->Close();
 }
 
-void Peers::Send(const Peer& to, Request request, Respond respond) {
+void Peers::Send(const Peer& to, Line& line, int64_t number, Request request, Respond respond) {
   if (to.id == config_.self) return config_.serve_here(std::move(request), std::move(respond));
 
-  Line& line = lines_[{to.id, to.endpoint}];
-  std::string encoded = Encode(request);
-  if (MayWaitForNews(request)) {
-    asio::co_spawn(io_, Exchange(to, line, {{std::move(encoded)}, {std::move(respond)}}), RethrowException{});
-    return;
-  }
+  Letter letter{Encode(request), std::move(respond)};
+  if (MayWaitForNews(request)) return asio::co_spawn(io_, Exchange(to, line, {std::move(letter)}), RethrowException{});
+  line.waiting.emplace_hint(line.waiting.end(), number, std::move(letter));
+  AddSender(to, line);
+}
 
-  const bool has_room = !line.waiting.empty() && line.waiting.back().requests.size() < kLettersMax &&
-                        line.waiting.back().bytes + encoded.size() <= kLetterBytesMax;
-  Letters& letters = has_room ? line.waiting.back() : line.waiting.emplace_back();
-  letters.bytes += encoded.size();
-  letters.requests.push_back(std::move(encoded));
-  letters.responds.push_back(std::move(respond));
-
-  if (line.senders == kSendersMax || (line.is_sender_starting && has_room)) return;
+void Peers::AddSender(const Peer& to, Line& line) {
+  if (line.waiting.empty() || line.senders == kSendersMax || std::exchange(line.is_sender_starting, true)) return;
   ++line.senders;
-  line.is_sender_starting = true;
   asio::co_spawn(io_, SendWaiting(to, line), RethrowException{});
 }
 
@@ -87,8 +88,12 @@ asio::awaitable<void> Peers::SendWaiting(Peer to, Line& line) {
   co_await LetOthersRun();  // they may have requests too
   line.is_sender_starting = false;
   while (!line.waiting.empty()) {
-    Letters letters = std::move(line.waiting.front());
-    line.waiting.pop_front();
+    std::vector<Letter> letters;
+    for (size_t bytes = 0; !line.waiting.empty() && letters.size() < kLettersMax && bytes < kLetterBytesMax;) {
+      letters.push_back(std::move(line.waiting.extract(line.waiting.begin()).mapped()));
+      bytes += letters.back().request.size();
+    }
+    AddSender(to, line);
     co_await Exchange(to, line, std::move(letters));
   }
   --line.senders;
@@ -112,19 +117,21 @@ asio::awaitable<absl::Status> Peers::Connect(const Peer& to, Line& line, std::sh
   co_return co_await connection->Open();
 }
 
-asio::awaitable<void> Peers::Exchange(Peer to, Line& line, Letters letters) {
+asio::awaitable<void> Peers::Exchange(Peer to, Line& line, std::vector<Letter> letters) {
   std::shared_ptr<Connection> connection;
   absl::Status status = co_await Connect(to, line, connection);
   const Outcome after_error = status.ok() ? Outcome::kUnknown : Outcome::kNotDone;
 
-  const EnvelopeRequest request{.request_data = JoinRequests(letters.requests)};
+  std::vector<std::string> requests;
+  for (Letter& letter : letters) requests.push_back(std::move(letter.request));
+  const EnvelopeRequest request{.request_data = JoinRequests(std::exchange(requests, {}))};
   EnvelopeResponse response;
   if (status.ok()) status = co_await connection->Call(request, response);
 
   absl::StatusOr<std::vector<Response>> responses = absl::DataLossError("the response is empty");
   if (response.response_data) responses = DecodeResponses(*response.response_data);
   status.Update(responses.status());
-  if (status.ok() && responses->size() != letters.responds.size())
+  if (status.ok() && responses->size() != letters.size())
     status = absl::DataLossError("the response is not for this request");
 
   busy_.erase(connection);
@@ -133,23 +140,25 @@ asio::awaitable<void> Peers::Exchange(Peer to, Line& line, Letters letters) {
   else if (connection != nullptr)
     connection->Close();
 
-  for (size_t place = 0; place < letters.responds.size(); ++place) {
+  for (size_t place = 0; place < letters.size(); ++place) {
     if (status.ok())
-      letters.responds[place](std::move((*responses)[place]));
+      letters[place].respond(std::move((*responses)[place]));
     else
-      letters.responds[place](
+      letters[place].respond(
           {after_error, Failure(Code::kUnavailable, absl::StrCat("node ", to.id.value, ": ", status.message()))});
   }
 }
 
 asio::awaitable<Response> Peers::Ask(Peer to, Request request, Time deadline, std::function<bool()> is_wanted) {
   Awaited<Response> response(io_);
-  Send(to, std::move(request), response.setter());
+  Line& line = lines_[{to.id, to.endpoint}];
+  const int64_t number = ++last_number_;
+  Send(to, line, number, std::move(request), response.setter());
   for (;;) {
     if (co_await response.WaitUntil(std::min(deadline, Now() + kWantedCheckInterval))) co_return response.Take();
     if (Now() >= deadline || is_closed_ || !is_wanted()) break;
   }
-  co_return Response{Outcome::kUnknown,
+  co_return Response{line.waiting.erase(number) > 0 ? Outcome::kNotDone : Outcome::kUnknown,
                      Failure(Code::kUnavailable, absl::StrCat("node ", to.id.value, " has not responded"))};
 }
 

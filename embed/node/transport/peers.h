@@ -1,7 +1,6 @@
 // Carries requests to the nodes, this one included.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -32,7 +31,6 @@ class Peers {
   };
   Peers(asio::io_context& io, Config config);
 
-  void Send(const Peer& to, Request request, Respond respond);
   // Sends a request, and waits for the response until `deadline`, or until `is_wanted` returns false.
   asio::awaitable<Response> Ask(Peer to, Request request, Time deadline, std::function<bool()> is_wanted);
   void Close();  // ends all requests, also later ones
@@ -40,26 +38,28 @@ class Peers {
   bool is_closed() const { return is_closed_; }
 
  private:
-  struct Letters {
-    std::vector<std::string> requests;  // encoded
-    std::vector<Respond> responds;
-    size_t bytes = 0;
+  struct Letter {
+    std::string request;  // encoded
+    Respond respond;
   };
   struct Line {
-    std::deque<Letters> waiting;
+    std::map<int64_t, Letter> waiting;  // by their numbers
     std::vector<std::shared_ptr<Connection>> idle;
     size_t senders = 0;
     bool is_sender_starting = false;
   };
 
+  void Send(const Peer& to, Line& line, int64_t number, Request request, Respond respond);
+  void AddSender(const Peer& to, Line& line);  // if letters wait for one
   asio::awaitable<void> SendWaiting(Peer to, Line& line);
-  asio::awaitable<void> Exchange(Peer to, Line& line, Letters letters);
+  asio::awaitable<void> Exchange(Peer to, Line& line, std::vector<Letter> letters);
   asio::awaitable<absl::Status> Connect(const Peer& to, Line& line, std::shared_ptr<Connection>& connection);
 
   asio::io_context& io_;
   Config config_;
   std::map<std::pair<BrokerId, Endpoint>, Line> lines_;
   std::set<std::shared_ptr<Connection>> busy_;
+  int64_t last_number_ = 0;
   bool is_closed_ = false;
 };
 

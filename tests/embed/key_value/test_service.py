@@ -204,11 +204,11 @@ class ServiceTest(ProgramTestCase):
 
         for node in (4, 1, 2):
             self.serve(node)
-        self.assertIn("replicas 1,2, set aside none", self.ask("show-adopt", "1,2,4"))
+        self.assertIn("replicas 1,2,4, set aside none", self.ask("show-adopt", "1,2,4"))  # the spare node fills the gap
         self.ask("adopt", "1,2,4")
         self.write()
         self.serve(3)
-        self.wait_for_all_in_sync()
+        self.let_lead("1,2,3")
         self.assert_all_have_all()
 
     def test_a_table_continues_after_its_disk_was_full(self):

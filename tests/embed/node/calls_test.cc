@@ -125,6 +125,23 @@ TEST_F(NodeCalls, ANodeWithoutAReplicaReadsAndUpdates) {
   EXPECT_EQ(Get(4, "a"), std::nullopt);
 }
 
+TEST_F(NodeCalls, ManyGetsOfALargeValueAllEnd) {
+  constexpr int kGets = 40;  // 20 MB, which is more than an envelope takes
+  const std::string large(500'000, 'x');
+  int64_t offset = 0;
+  ASSERT_THAT(node(3).Append({.partition = kTable, .key = "large", .value = large}, offset), Works());
+
+  std::atomic<int> ended = 0, right = 0;
+  for (int i = 0; i < kGets; ++i) {
+    node(3).Get(kTable, "large", kPatience / 2, [&](const Node::Status& status, Node::Value& value) {
+      right += status.ok() && value == large ? 1 : 0;
+      ++ended;
+    });
+  }
+  ASSERT_TRUE(Soon([&] { return ended == kGets; }));
+  EXPECT_EQ(right, kGets);
+}
+
 TEST_F(NodeCalls, AScanComesInPages) {
   for (const std::string key : {"a", "k1", "k2", "k3", "z"}) ASSERT_THAT(Increment(1, key), Works());
   Node::Page page;

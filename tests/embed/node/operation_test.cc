@@ -120,6 +120,34 @@ TEST_F(NodeOperation, ReplaceMovesReplicasAndTablesOfAStoppedNode) {
   EXPECT_TRUE(Soon([&] { return std::filesystem::is_empty(dir_.path() / "2" / "tables"); }));
 }
 
+TEST_F(NodeOperation, ANodeWhoseTableCannotBeOpenedIsPassedOver) {
+  ASSERT_NO_FATAL_FAILURE(StartThree());
+  nodes_.erase(3);
+  std::filesystem::remove_all(dir_.path() / "3" / "tables");
+  std::ofstream(dir_.path() / "3" / "tables") << "no folder";
+  ASSERT_NO_FATAL_FAILURE(Start(3));
+
+  Node::Cluster::Partition table;
+  const auto is_known = [&] {
+    return node(1).cluster().DescribePartition(kTable, table).ok() && table.state.isr.size() == 3 &&
+           table.unfit == std::vector{3};
+  };
+  ASSERT_TRUE(Soon(is_known));
+  EXPECT_FALSE(node(1).health().may_restart);
+  nodes_.erase(2);
+  EXPECT_THAT(Increment(3, "a"), Works());
+}
+
+TEST_F(NodeOperation, APartitionWithoutASpareReplicaForbidsRestarts) {
+  ASSERT_NO_FATAL_FAILURE(StartThree());
+  ASSERT_TRUE(Soon([&] { return node(1).health().may_restart; }));
+  ASSERT_THAT(node(1).CreateTopic({.name = "single", .replicas = {{2}}}), Works());
+  ASSERT_TRUE(Soon([&] {
+    return ::testing::Value(node(1).health().problems, Contains(HasSubstr("single-0 has no replica to spare")));
+  }));
+  EXPECT_FALSE(node(1).health().may_restart);
+}
+
 TEST_F(NodeOperation, ATableThatIsCreatedAgainIsEmpty) {
   ASSERT_NO_FATAL_FAILURE(StartThree());
   ASSERT_THAT(Increment(3, "a"), Works());
@@ -137,7 +165,8 @@ TEST_F(NodeOperation, ALostStoreIsNamedAndAdoptBringsTheDataBack) {
   std::filesystem::remove_all(dir_.path() / "1" / "controller");
   for (const int32_t id : {1, 2, 3}) Start(id);
   ASSERT_TRUE(Soon([&] { return ::testing::Value(node(3).health().problems, Contains(HasSubstr("Adopt"))); }));
-  EXPECT_FALSE(node(3).CreateTable(kTable.topic, 300ms).ok());
+  EXPECT_THAT(node(3).CreateTable(kTable.topic, 300ms).message,
+              ::testing::AnyOf(HasSubstr("Adopt"), HasSubstr("unknown whether")));
 
   std::vector<Node::Cluster::Adopted> adopted;
   ASSERT_THAT(node(3).Adopt({.brokers = {1, 2, 3}}, adopted, kPatience), Works());

@@ -100,6 +100,13 @@ class ServiceTest(ProgramTestCase):
         self.assertEqual(ledger.faults(3), [])
         self.assertEqual(service.describe(3)["epochs"], before["epochs"], service.events())
 
+    def test_a_certificate_for_another_host_is_refused_at_once(self):
+        service = self.make_service(f"tls={self.install_certificate('elsewhere')}")
+        service.options += (f"controller=1@{service.address(1)}",)
+        ended = subprocess.run(service.command(1), input="", capture_output=True, text=True)
+        self.assertEqual(ended.returncode, 1)
+        self.assertIn("certificate does not name 127.0.0.1", ended.stderr)
+
     def test_etcd_with_tls_and_a_login(self):
         tls = self.install_certificate("server")
         etcd = self.make_etcd(f"--cert-file={tls}/certificate.pem", f"--key-file={tls}/key.pem", "--bcrypt-cost=4",
