@@ -19,6 +19,7 @@ PROGRAM = BUILD / "dist-x86_64" / "build" / "slipstream"  # runs outside of a ro
 if PROGRAM.exists():  # scripts/release --library does not build it: the tests then take that of scripts/build
     os.environ.setdefault("SLIPSTREAM", str(PROGRAM))
 
+LOADER = "/lib64/ld-linux-x86-64.so.2"
 GLIBC = re.compile(r"(lib(c|m|dl|rt|pthread|resolv|util|nss_files)|ld-linux-[\w-]+)\.so\.\d")
 # The arguments are the root, a directory that has the same path inside, and the command.
 ENTER = """
@@ -54,7 +55,8 @@ def add_programs(root: Path, *names: str) -> None:
         program = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
         assert program, f"{name} is not installed"
         put(root, f"bin/{name}", Path(program).read_bytes()).chmod(0o755)
-        for library in re.findall(r"(/\S+) \(0x", output_of("ldd", program)):
+        # The root has no ld.so.cache, which may prefer the libraries of a compiler in another folder.
+        for library in re.findall(r"(/\S+) \(0x", output_of(LOADER, "--inhibit-cache", "--list", program)):
             put(root, library, Path(library).read_bytes()).chmod(0o755)
 
 
