@@ -143,8 +143,9 @@ void Node::Transaction::Get(std::string_view key, std::function<void(const Statu
 
 bool Node::Transaction::TryGet(std::string_view key, Value& value) {
   std::optional<Value> known = state_->GetHere(key);
-  if (known) value = *std::move(known);
-  return known.has_value();
+  if (!known) return false;
+  value = *std::move(known);
+  return true;
 }
 
 Node::Status Node::Transaction::status() const { return state_->error(); }
