@@ -34,6 +34,7 @@ RATE, MEDIAN, P99, CPU, LEADER_CPU, FSYNCS = COLUMNS = (
     "writes/s", "median, us", "p99, us", "CPU us/write", "leader CPU us/write", "fsyncs/1,000 writes")
 MEMORY_DIRECTORY = "/dev/shm"
 WARM_UP_SECONDS, WINDOW_SECONDS, FSYNC_SECONDS = 0.5, 2.5, 0.3
+JOURNAL_BEGIN_SECONDS = 4
 PAYLOAD_BYTES_PER_SECOND = 300e6  # a faster contender gets shorter windows, so that its logs fit into the memory
 RESPONSE_SECONDS_MAX = 300  # dragonboat takes minutes to start 1,000 shards on a slow disk
 
@@ -110,6 +111,15 @@ def keep_writing(leader: Replica, load: Load, seconds: float) -> None:
         time.sleep(min(left, 0.1))
 
 
+def wait_for_journals(directory: pathlib.Path, replicas: int, begin_seconds: float) -> None:
+    """A broker makes its journal once, after many syncs, and is slow meanwhile. A peer never begins one."""
+    def count(pattern: str) -> int:
+        return len(list(directory.glob(f"**/slipstream-journal/{pattern}")))
+
+    end = time.monotonic() + begin_seconds
+    wait_until(lambda: count("*.journal") == replicas or (time.monotonic() > end and not count("*.tmp")), "the journals", step=0.05)
+
+
 def time_window(replicas: Sequence[Replica], load: Load, seconds: float) -> Figures:
     leader = replicas[0]
     first, began, cpu_before = leader.count("record"), time.monotonic(), [process_cpu(replica.pid) for replica in replicas]
@@ -150,7 +160,8 @@ def measure_round(trial: Trial, programs: Programs, load: Load) -> Figures:
         first_writes = 3 * max(load.in_flight, load.partitions)  # a log's first write creates files
         wait_until(lambda: all(replica.count() > first_writes for replica in replicas), "the first writes on each replica", step=0.02)
         keep_writing(leader, load, trial.seconds(WARM_UP_SECONDS))
-        wait_until(lambda: not any(directory.glob("**/slipstream-journal/*.tmp")), "the journals, which a broker makes once", step=0.05)
+        if load.is_durable:
+            wait_for_journals(directory, len(replicas), trial.seconds(JOURNAL_BEGIN_SECONDS))
         figures = time_window(replicas, load, trial.seconds(WINDOW_SECONDS))
         if load.is_durable and can_count_fsyncs(trial.directory):
             figures |= count_fsyncs(replicas, load, trial.seconds(FSYNC_SECONDS))
