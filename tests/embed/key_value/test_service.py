@@ -208,6 +208,7 @@ class ServiceTest(ProgramTestCase):
         self.ask("adopt", "1,2,4")
         self.write()
         self.serve(3)
+        wait_until(lambda: self.ask("status").count("is alive") == 4, "all nodes")
         self.let_lead("1,2,3")
         self.assert_all_have_all()
 
