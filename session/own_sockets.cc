@@ -5,6 +5,8 @@
 #include <csignal>
 #include <ctime>
 
+#include "log/io/open_files.h"
+
 namespace slipstream {
 
 boost::system::error_code AcceptOwnSocket(asio::ip::tcp::acceptor& acceptor, asio::ip::tcp::socket& socket) {
@@ -19,6 +21,10 @@ boost::system::error_code AcceptOwnSocket(asio::ip::tcp::acceptor& acceptor, asi
   socket.assign(protocol, descriptor, error);
   if (error) ::close(descriptor);
   return error;
+}
+
+std::string DescribeSocketError(const boost::system::error_code& error) {
+  return error == asio::error::no_descriptors ? error.message() + "; " + DescribeOpenFilesLimit() : error.message();
 }
 
 ssize_t SendFileWithoutSignal(int socket, int file, off_t& at, size_t bytes) {

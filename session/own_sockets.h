@@ -10,6 +10,7 @@
 
 #include <cerrno>
 #include <cstddef>
+#include <string>
 
 #include "log/base/asio.h"
 
@@ -28,6 +29,9 @@ boost::system::error_code OpenOwnSocket(Socket& socket, const asio::ip::tcp& pro
 
 // Accepts one connection. would_block: no client waits. REQUIRES: the acceptor does not block.
 boost::system::error_code AcceptOwnSocket(asio::ip::tcp::acceptor& acceptor, asio::ip::tcp::socket& socket);
+
+// Returns the error's message, and the remedy if the process has no free descriptor.
+std::string DescribeSocketError(const boost::system::error_code& error);
 
 // As sendfile, which has no flag against SIGPIPE.
 ssize_t SendFileWithoutSignal(int socket, int file, off_t& at, size_t bytes);

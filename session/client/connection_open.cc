@@ -96,7 +96,7 @@ asio::awaitable<absl::Status> Connection::Connect() {
     const tcp::endpoint peer(address, endpoint_.port);
     socket_.close(ignored);
     if (const boost::system::error_code refused = OpenOwnSocket(socket_, peer.protocol())) {
-      last = absl::UnavailableError(absl::StrCat("cannot connect: ", refused.message()));
+      last = absl::UnavailableError(absl::StrCat("cannot connect: ", DescribeSocketError(refused)));
       --left;
       continue;
     }

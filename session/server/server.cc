@@ -10,7 +10,6 @@
 
 #include "log/base/debug_log.h"
 #include "log/base/status.h"
-#include "log/io/open_files.h"
 #include "session/own_sockets.h"
 #include "session/server/connection_table.h"
 #include "session/server/network_threads.h"
@@ -30,12 +29,12 @@ constexpr int kReportsMax = 20;  // in one period
 
 absl::Status ErrorOfAccept(const boost::system::error_code& error) {
   return absl::ResourceExhaustedError(
-      absl::StrCat("cannot accept new connections, so clients have to wait: ", error.message(),
-                   error == asio::error::no_descriptors ? absl::StrCat("; ", DescribeOpenFilesLimit()) : ""));
+      absl::StrCat("cannot accept new connections, so clients have to wait: ", DescribeSocketError(error)));
 }
 
 absl::Status Unavailable(const Endpoint& endpoint, absl::string_view what, const boost::system::error_code& error) {
-  return absl::UnavailableError(absl::StrCat("cannot ", what, " ", endpoint.ToString(), ": ", error.message()));
+  return absl::UnavailableError(
+      absl::StrCat("cannot ", what, " ", endpoint.ToString(), ": ", DescribeSocketError(error)));
 }
 
 }  // namespace

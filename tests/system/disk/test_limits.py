@@ -2,6 +2,7 @@
 partitions moved away."""
 
 import pathlib
+import re
 import shutil
 
 from tests.system.disk.harness import WITHOUT_IO_URING, DiskTestCase
@@ -24,7 +25,8 @@ class LimitsTest(DiskTestCase):
     def test_too_few_open_files_are_one_clear_error(self):
         copy = self.disk.path / "few"
         run = self.follow(copy, prefix=["prlimit", "--nofile=20:20"])
-        self.wait_for_notice(run, str(copy), "Too many open files", "ulimit -n")
+        notice = self.wait_for_notice(run, "Too many open files", "ulimit -n")
+        self.assertRegex(notice, f"{re.escape(str(copy))}|cannot connect")  # a file or a socket may be the first to lack one
         run.terminate()
         self.assertNotIn("offline", run.stderr + run.stdout)  # no fsync failed: the disk is not to blame
         self.catch_up(copy)
