@@ -36,4 +36,10 @@ std::string BrokerSessions::ExplainEnd(BrokerId broker, const ControllerContext&
                       " ms: other brokers lead its partitions now");
 }
 
+std::string BrokerSessions::ExplainRefusal(BrokerId broker, const ControllerContext& context) {
+  if (context.shutting_down.contains(broker)) return absl::StrCat("broker ", broker.value, " has stopped");
+  return absl::StrCat("broker ", broker.value,
+                      " refuses connections, so its process has ended: other brokers lead its partitions now");
+}
+
 }  // namespace slipstream

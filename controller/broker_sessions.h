@@ -30,6 +30,8 @@ class BrokerSessions {
 
   // Returns the line for the operator about a silent broker, before it is declared dead.
   std::string ExplainEnd(BrokerId broker, const ControllerContext& context) const;
+  // Returns the same for a broker whose port refuses connections.
+  static std::string ExplainRefusal(BrokerId broker, const ControllerContext& context);
 
  private:
   const std::chrono::milliseconds timeout_;

@@ -228,10 +228,7 @@ void ClusterCore::OnPortRefuses(BrokerId broker, bool was_open) {
   if (known == nullptr || !(is_awaited || (was_open && context().IsAlive(broker)))) return;
   if (std::exchange(refusing_[broker], known->incarnation) == known->incarnation) return;
 
-  Notice(absl::StrCat("broker ", broker.value,
-                      context().shutting_down.contains(broker)
-                          ? " has stopped"
-                          : " refuses connections, so its process has ended: other brokers lead its partitions now"));
+  Notice(BrokerSessions::ExplainRefusal(broker, context()));
   controller_.OnBrokerFailed(broker);
   if (is_awaited && context().awaited.empty()) controller_.StopWaiting();
   have_brokers_changed_ = true;

@@ -9,6 +9,7 @@
 #include "controller/lead/controller_messages.h"
 #include "log/base/status.h"
 #include "log/io/disk_call.h"
+#include "session/client/port_watch.h"
 
 namespace slipstream {
 namespace {
@@ -47,6 +48,7 @@ void ControllerService::Close() {
   closed_ = true;
   pause_.Interrupt();
   for (const auto& [broker, channel] : channels_) channel->Close();
+  for (const auto& [broker, port] : ports_) port->Close();
 }
 
 asio::awaitable<bool> ControllerService::RunInTurn(absl::FunctionRef<void()> event) {
@@ -133,10 +135,19 @@ bool ControllerService::IsCurrent(BrokerId broker, int64_t epoch) const {
 
 void ControllerService::CloseChannel(BrokerId broker) {
   for (Controller::Requests& of_change : unsent_) of_change.erase(broker);  // they name its old registration
-  const auto channel = channels_.find(broker);
-  if (channel == channels_.end()) return;
-  channel->second->Close();
-  channels_.erase(channel);
+  if (const auto channel = channels_.extract(broker)) channel.mapped()->Close();
+  if (const auto port = ports_.extract(broker)) port.mapped()->Close();
+  refusing_.erase(broker);
+}
+
+// A port that was never open may be behind a firewall.
+void ControllerService::WatchPort(BrokerId broker, const LiveBroker& live) {
+  if (config_.client.network != nullptr) return;  // it has no ports
+  ports_[broker] = PortWatch::Open(io_, live.endpoint, [this, broker](PortRefusal refusal) {
+    if (!refusal.was_open) return;
+    refusing_.insert(broker);
+    pause_.Interrupt();
+  });
 }
 
 asio::awaitable<void> ControllerService::ReportInTurn(BrokerId broker, int64_t epoch, const ReplicaOutcome& outcome) {
@@ -190,6 +201,7 @@ void ControllerService::Handle(const BrokerRegistrationRequest& request, BrokerR
     return ReportInTurn(broker, epoch, outcome);
   };
   channels_[broker] = BrokerChannel::Open(io_, *config_.clock, broker, live.endpoint, config_.client, report);
+  WatchPort(broker, live);
   sessions_.Hear(broker, config_.clock->Now());
   ahead_.erase(broker);
   response.broker_epoch = live.epoch;
@@ -295,11 +307,17 @@ asio::awaitable<void> ControllerService::WatchBrokers() {
 void ControllerService::ExpireSessions(Clock::TimePoint now) {
   const BrokerSessions::Expired expired = sessions_.Check(now, context());
   if (expired.ends_waiting) StoreAndSend(controller_.StopWaiting());
-  for (const BrokerId broker : expired.silent) {
-    notice_(sessions_.ExplainEnd(broker, context()));
-    CloseChannel(broker);
-    StoreAndSend(controller_.OnBrokerFailed(broker));
+  for (const BrokerId broker : expired.silent) DeclareDead(broker, sessions_.ExplainEnd(broker, context()));
+  while (!refusing_.empty()) {
+    const BrokerId broker = *refusing_.begin();
+    DeclareDead(broker, BrokerSessions::ExplainRefusal(broker, context()));
   }
+}
+
+void ControllerService::DeclareDead(BrokerId broker, const std::string& why) {
+  notice_(why);
+  CloseChannel(broker);
+  StoreAndSend(controller_.OnBrokerFailed(broker));
 }
 
 asio::awaitable<void> ControllerService::WaitForDeletions(const CreateTopicsRequest& request) {

@@ -39,6 +39,8 @@
 
 namespace slipstream {
 
+class PortWatch;
+
 struct ControllerServiceConfig {
   std::filesystem::path log_dir;                     // has the file with the cluster's state
   std::chrono::milliseconds session_timeout{3'000};  // broker.session.timeout.ms
@@ -88,7 +90,8 @@ class ControllerService {
   void Handle(const AlterPartitionReassignmentsRequest& request, AlterPartitionReassignmentsResponse& response);
   void Handle(const ListPartitionReassignmentsRequest& request, ListPartitionReassignmentsResponse& response);
 
-  // Declares a broker dead when it has sent no heartbeat for `session_timeout`. Runs until Close.
+  // Declares a broker dead when it has sent no heartbeat for `session_timeout`, or when its port begins to refuse
+  // connections. Runs until Close.
   asio::awaitable<void> WatchBrokers();
   // Returns once the brokers have responded to all requests, at most after `session_timeout`: a broker that needs
   // longer counts as dead. `wait_max` shortens that time.
@@ -111,6 +114,8 @@ class ControllerService {
   // Lets the broker's session begin again: no heartbeat could pass its request while that waited for the disk.
   void NoteResponse(BrokerId broker, int64_t epoch);
   void ExpireSessions(Clock::TimePoint now);
+  void WatchPort(BrokerId broker, const LiveBroker& live);
+  void DeclareDead(BrokerId broker, const std::string& why);
   // Writes the controller's state to its file if it has changed, then queues the requests for the brokers. If it cannot
   // be written, the requests wait until a later call succeeds, and the error tells a client that its change is pending.
   ApiError StoreAndSend(Controller::Requests requests);
@@ -146,6 +151,8 @@ class ControllerService {
   StateChangeLog state_changes_;
   Controller controller_;
   std::map<BrokerId, std::shared_ptr<BrokerChannel>> channels_;
+  std::map<BrokerId, std::shared_ptr<PortWatch>> ports_;  // of the same registrations
+  std::set<BrokerId> refusing_;                           // those of them that WatchBrokers has yet to declare dead
   BrokerSessions sessions_;
   std::set<BrokerId> ahead_;                  // have seen a newer state than the stored one; reported already
   std::vector<Controller::Requests> unsent_;  // until the state is stored

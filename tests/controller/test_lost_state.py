@@ -137,6 +137,12 @@ class LostStateTest(ProgramTest):
         self.start_brokers(1, 2, 3, 4)
         self.assert_all_are_kept()
 
+    def test_a_killed_broker_is_replaced_long_before_its_session_ends(self):
+        self.begin(sessions=LONG_SESSIONS)
+        self.brokers[2].kill()
+        self.assert_all_are_kept(isr=(3, 4))
+        self.assertIn("broker 2 refuses connections", self.brokers[1].output)
+
     # EL-05
     def test_a_killed_leader_goes_on_without_a_follower_that_has_less(self):
         self.begin(min_isr=1, replicas=(2, 3))
@@ -184,6 +190,7 @@ class LostStateTest(ProgramTest):
         self.create("later", [2, 3])
         shutil.copytree(self.dir / "1", self.dir / "newest")
         log = read_log(self.dir / "2" / "t-0")
+        self.brokers[1].kill()  # first, or it would store the next broker's end
         self.brokers[3].kill()
         self.restart_controller_from(copy)
         self.brokers[2].wait_for_output(reason)

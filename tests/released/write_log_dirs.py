@@ -122,8 +122,9 @@ class Writer(ProgramTestCase):
             driver.wait_for_full_isr(topic)
             produce(topic, range(20))
         controller.commit("auditors", "shared", 2, 17, "a note")
-        brokers[3][0].kill()
+        brokers[3][0].process.send_signal(signal.SIGSTOP)
         driver.reassign("reassigned", [[1, 3]])  # while its session lasts
+        brokers[3][0].kill()
         wait_until(lambda: all(each.isr == [1, 2] for each in controller.topics()["shared"]), "broker 3 has left the ISR")
         produce("shared", range(20, 30))
         driver.delete_topic("deleted")

@@ -64,8 +64,9 @@ class Transitions:
         victim = self._cluster.nodes[VICTIM]
         with self._measure(KILL) as count_from_now:
             self._probe.avoid(VICTIM)
+            has_decided = self._cluster.watch_decisions()
             self._cluster.processes.kill(victim.id)
-            wait_until(self._cluster.watch_decisions(), "the controller's decision", PATIENCE_SECONDS, 0.002)
+            wait_until(has_decided, "the controller's decision", PATIENCE_SECONDS, 0.002)
             count_from_now()
         self._cluster.wait_until_gone(VICTIM, self._topic)
 
