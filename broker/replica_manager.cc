@@ -7,6 +7,7 @@
 
 #include "broker/checkpoint_writer.h"
 #include "broker/replicas/blocked_thread_watch.h"
+#include "broker/replicas/follower_connections.h"
 #include "broker/replicas/hang_watch.h"
 #include "broker/replicas/replica_disks.h"
 #include "broker/replicas/replica_healing.h"
@@ -42,6 +43,9 @@ ReplicaManager::ReplicaManager(asio::io_context& io, const ReplicaManagerConfig&
           io, controller,
           [this](const IsrProposal& proposal, const IsrDecision& decision) { return TakeDecision(proposal, decision); },
           catalog.clock(), config.propose_again),
+      connections_(config.follower_absence_max ? std::make_shared<FollowerConnections>(io, *config.follower_absence_max,
+                                                                                       [this] { DropGoneFollowers(); })
+                                               : nullptr),
       shrink_interval_(HalfOfLagMax(config)),
       pause_(io.get_executor(), catalog.clock()),
       disks_(std::make_unique<Disks>(io, *this)),
@@ -130,6 +134,7 @@ void ReplicaManager::Close() {
   healing_->Close();
   pause_.Interrupt();
   proposals_.Close();
+  if (connections_ != nullptr) connections_->Close();
   followed_.Close();
   if (thread_watch_ != nullptr) thread_watch_->Stop();
 }

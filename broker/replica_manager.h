@@ -24,6 +24,7 @@
 namespace slipstream {
 
 class BlockedThreadWatch;
+class FollowerConnections;
 class HangWatch;
 
 struct ReplicaManagerConfig {
@@ -68,6 +69,8 @@ struct ReplicaManagerConfig {
   std::chrono::milliseconds patience_min{5'000};
   // scrub.ms: each closed segment is read and checked once in this time. Below 1: never.
   std::chrono::milliseconds scrub_period = std::chrono::days(30);
+  // A follower leaves the ISRs that can spare it once it has had no connection for this time; nullopt: only by its lag.
+  std::optional<std::chrono::milliseconds> follower_absence_max = {};
 };
 
 // Returns the settings of the fetchers, for a `make_fetchers`.
@@ -104,6 +107,8 @@ class ReplicaManager {
   void OnLeadsAloneChanged();
   // Call it when other brokers have started or died.
   void OnBrokersChanged();
+  // Call it for the first fetch on a connection, which must keep the result until it ends. nullptr: nothing watches.
+  std::shared_ptr<void> OnFollowerConnected(BrokerId follower);
   // From now on a leader that no follower reaches proposes an empty ISR, if `has_successor` returns true: a replica
   // that could lead is alive. Call it only for a controller that then elects that replica, or refuses the proposal.
   void GiveWayWhenCutOff(std::function<bool(const TopicPartition&)> has_successor) {
@@ -261,6 +266,7 @@ class ReplicaManager {
   // Returns the followers that have registered again since the last call.
   std::vector<BrokerId> TakeRestarted();
   void ShrinkIsr(HostedPartition& hosted);
+  void DropGoneFollowers();
   void ShrinkLagging(HostedPartition& hosted, Clock::TimePoint now);  // unless the leader's disk may be the cause
   void ExcuseFollowers(Clock::TimePoint now);
   void CountIsrChange(const std::vector<BrokerId>& before, const std::vector<BrokerId>& after);
@@ -286,7 +292,8 @@ class ReplicaManager {
   const FollowedReplicas::Notice notice_;
   FollowedReplicas followed_;
   IsrProposals proposals_;
-  std::map<BrokerId, int64_t> registrations_;  // of followers, if their epochs are known
+  const std::shared_ptr<FollowerConnections> connections_;  // nullptr: they are not watched
+  std::map<BrokerId, int64_t> registrations_;               // of followers, if their epochs are known
   std::map<TopicPartition, Replica> replicas_;
   std::map<TopicPartition, std::string> unusable_;           // reported already
   std::set<TopicPartition> undeleted_;                       // their old logs are still there

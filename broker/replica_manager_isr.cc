@@ -6,6 +6,7 @@
 
 #include "broker/replica_manager.h"
 #include "broker/replicas/blocked_thread_watch.h"
+#include "broker/replicas/follower_connections.h"
 #include "broker/replicas/replica_disks.h"
 #include "broker/replicas/replica_healing.h"
 
@@ -45,6 +46,21 @@ void ReplicaManager::ShrinkIsr(HostedPartition& hosted) {
   if (hosted.leaving) return;
   if (const auto smaller = hosted.replicas.Shrink(hosted.log.log_end_offset(), catalog_.clock().Now()))
     hosted.propose_isr(*smaller);
+}
+
+std::shared_ptr<void> ReplicaManager::OnFollowerConnected(BrokerId follower) {
+  return connections_ == nullptr ? nullptr : connections_->OnConnected(follower);
+}
+
+// A wrong guess is safe: the controller decides, and the follower joins again with its next fetch.
+void ReplicaManager::DropGoneFollowers() {
+  if (connections_ == nullptr) return;
+  const std::function<bool(BrokerId)> is_gone = [this](BrokerId follower) { return connections_->IsGone(follower); };
+  for (const auto& [name, topic] : catalog_.topics())
+    for (const auto& [number, partition] : topic->partitions)
+      if (!partition->leaving)
+        if (const auto smaller = partition->replicas.Drop(is_gone, partition->min_isr))
+          partition->propose_isr(*smaller);
 }
 
 void ReplicaManager::ShrinkLagging(HostedPartition& hosted, Clock::TimePoint now) {
@@ -114,6 +130,7 @@ asio::awaitable<void> ReplicaManager::ShrinkIsrs() {
 
     shrink_at = now + shrink_interval_;
     if (turn_.is_free()) followed_.Tend();
+    DropGoneFollowers();  // where another proposal was pending, or the ISR has grown since
     for (const auto& [name, topic] : catalog_.topics())
       for (const auto& [number, partition] : topic->partitions) {
         ShrinkLagging(*partition, now);

@@ -215,6 +215,18 @@ std::optional<IsrChange> InSyncReplicas::Shrink(Offset log_end, TimePoint now) {
   return proposed_;
 }
 
+std::optional<IsrChange> InSyncReplicas::Drop(const std::function<bool(BrokerId)>& is_gone, int32_t min_isr) {
+  if (proposed_) return std::nullopt;
+  IsrChange smaller{set_.isr, set_.partition_epoch};
+  for (const auto& [replica, follower] : followers_)
+    if (smaller.isr.size() > Needed(min_isr) && follower.log_end >= Offset{0} && is_gone(replica))
+      std::erase(smaller.isr, replica);
+  if (smaller.isr.size() == set_.isr.size()) return std::nullopt;
+  proposed_ = std::move(smaller);
+  CheckProposal();
+  return proposed_;
+}
+
 std::optional<IsrChange> InSyncReplicas::GiveWay() {
   SLIP_CHECK_EQ(set_.isr.size(), size_t{1});
   if (proposed_) return std::nullopt;

@@ -3,7 +3,8 @@
 //
 // Only the controller changes the ISR. The leader proposes one change at a time, with AlterPartition:
 //
-//   no proposal --- Expand, ExpandToAll, Shrink, GiveWay ---> proposal pending --- OnDecided, Lead ---> no proposal
+//   no proposal --- Expand, ExpandToAll, Shrink, Drop, GiveWay ---> proposal pending --- OnDecided, Lead ---> no
+//   proposal
 //
 // While a proposal is pending, the controller may have either ISR, and may elect any member of it. So the high
 // watermark waits for the members of both: the maximal ISR of KIP-497.
@@ -104,6 +105,9 @@ class InSyncReplicas {
                                        const std::function<bool(BrokerId)>& is_alive);
   // Proposes to remove the followers that have lagged for longer than replica.lag.time.max.ms.
   std::optional<IsrChange> Shrink(Offset log_end, TimePoint now);
+  // Proposes to remove followers whose processes have probably ended, as long as the ISR stays large enough for
+  // acks=all. One that has not fetched in this leader epoch stays: it may have had no reason to be connected.
+  std::optional<IsrChange> Drop(const std::function<bool(BrokerId)>& is_gone, int32_t min_isr);
   // Proposes an empty ISR, which asks the controller for another leader. REQUIRES: the leader is the only member.
   std::optional<IsrChange> GiveWay();
   // Proposes the same ISR, which tells the controller that the leader is cut off, but stays. REQUIRES: as GiveWay.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "broker/replica_manager.h"
 #include "broker/requests/session_watch.h"
 #include "fetcher/log_responses.h"
 #include "log/base/status.h"
@@ -75,6 +76,11 @@ bool LogStartMoved(const SessionPartition& wanted, const PartitionData& data) {
   return wanted.told_log_start_offset >= Offset{0} && data.log_start_offset > wanted.told_log_start_offset;
 }
 
+void NoteConnection(WaitingClient& client, BrokerId follower, ReplicaManager* replicas) {
+  std::shared_ptr<void>* const kept = client.attachment();
+  if (kept != nullptr && *kept == nullptr && replicas != nullptr) *kept = replicas->OnFollowerConnected(follower);
+}
+
 }  // namespace
 
 asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t version, WaitingClient& client,
@@ -91,6 +97,7 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
                 .rights = ClientRights(authorizer_, client.identity())};
   limits.is_refused = limits.replica >= BrokerId{0} && !limits.rights.MayInCluster(AclOperation::kClusterAction);
   if (IsForRepair(request, limits.replica)) co_return co_await ServeRepair(request, limits, response, regions);
+  if (limits.replica >= BrokerId{0} && !limits.is_refused) NoteConnection(client, limits.replica, replicas_());
   limits.may_read_followed = limits.replica < BrokerId{0} && version >= kReadsFollowersFromVersion;
   if (meter != nullptr) LimitByQuota(*meter, limits);
   FetchContext context = sessions_.Open(request, version, now);

@@ -211,6 +211,7 @@ absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) 
   settings.replicas.broker = BrokerId{options.broker_id};
   settings.replicas.fetcher.replica_id = settings.replicas.broker;
   settings.replicas.propose_again = std::chrono::seconds(1);
+  settings.replicas.follower_absence_max = std::chrono::milliseconds(400);  // a follower reconnects sooner
   absl::StatusOr<Endpoint> listen = ParseEndpoint(options.listen, /*allow_any_port=*/true);
   if (!listen.ok()) return Annotate(listen.status(), "listen");
   settings.listen = *std::move(listen);

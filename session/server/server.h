@@ -73,6 +73,9 @@ class WaitingClient {
   // Frees the bytes of a Produce request, which the handler must not use any more. `log_dir` has got all of its
   // records; nullptr: several have, or none.
   virtual void OnWritten(LogDirKey /*log_dir*/) {}
+  // Returns a place for an object that the server's thread releases when the connection ends; nullptr: there is no
+  // connection.
+  virtual std::shared_ptr<void>* attachment() { return nullptr; }
 };
 
 class RequestHandler {

@@ -95,6 +95,7 @@ class ServerConnection final : private WaitingClient, public std::enable_shared_
   const ClientIdentity& identity() const override { return identity_; }
   PreparedRequest* prepared() override { return prepared_.get(); }
   void OnWritten(LogDirKey log_dir) override;
+  std::shared_ptr<void>* attachment() override { return &attachment_; }
 
   const ServerConfig& config_;
   RequestHandler& handler_;
@@ -110,6 +111,7 @@ class ServerConnection final : private WaitingClient, public std::enable_shared_
 
   // Of the server's thread.
   std::function<void()> left_;  // set while the handler watches the client
+  std::shared_ptr<void> attachment_;
   bool has_left_ = false;
   bool is_closing_ = false;
 

@@ -74,6 +74,7 @@ asio::awaitable<absl::Status> ServerConnection::Run() {
     network_thread_ = nullptr;
     served.Update(AttachSocket(server_));  // so that nothing refers to that thread any more
   }
+  attachment_.reset();
   co_return Annotate(served, peer_);
 }
 

@@ -79,6 +79,18 @@ TEST_F(InSyncReplicasTest, ARoundNeedsEachReplicaThatCouldLead) {
   EXPECT_TRUE(replicas_.IsProven(second, 2));
 }
 
+TEST_F(InSyncReplicasTest, FollowersThatHaveGoneLeaveAsFarAsTheMinimumAllows) {
+  const auto all = [](BrokerId) { return true; };
+  replicas_.OnDecided(ReplicaSet{{k1, k2, k3}, {k1, k2, k3}, 5});
+  EXPECT_FALSE(replicas_.Drop(all, 1)) << "none has fetched in this leader epoch";
+  Fetch(k2, 100);
+  Fetch(k3, 100);
+  EXPECT_FALSE(replicas_.Drop([](BrokerId) { return false; }, 1));
+  EXPECT_FALSE(replicas_.Drop(all, 3));
+  EXPECT_EQ(replicas_.Drop(all, 2), (IsrChange{{k1, k3}, 5}));
+  EXPECT_FALSE(replicas_.Drop(all, 1)) << "a proposal is pending";
+}
+
 TEST_F(InSyncReplicasTest, AloneItLetsNobodyElseLead) {
   Fetch(k2, 100);
   replicas_.StayAlone(true);

@@ -9,5 +9,5 @@ endif()
 
 slipstream_add_test(members 150 NEEDS member_node
   COMMAND ${Python3_EXECUTABLE} -B -m unittest -v tests.embed.members.test_transfers tests.embed.members.test_unfit_tables
-    tests.embed.members.test_growth
+    tests.embed.members.test_growth tests.embed.members.test_crashes
   LABELS all bindings TIMEOUT 720 ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:member_node> SLIPSTREAM_TEST_SECONDS=680)

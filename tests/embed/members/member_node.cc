@@ -1,7 +1,7 @@
 // A controller or a member in a process of its own. nodes.py sends it commands, and carries its messages. It also
 // compiles against earlier releases, with OF_AN_EARLIER_RELEASE, and then has no strict reads.
 //
-//   member_node controller DIRECTORY
+//   member_node controller DIRECTORY SESSION_SECONDS
 //   member_node DIRECTORY ID PORT none|memory|heap|rocksdb [PROPERTY=VALUE...]
 //
 // It reads "message BROKER HEX" and "TAG COMMAND WORD...". It prints "message BROKER HEX", and "TAG ok WORD..." or
@@ -117,7 +117,7 @@ std::string Describe(const Partition& partition) {
 }
 
 // The store keeps all pieces, each in a file that is named by its number.
-[[noreturn]] void RunController(const std::filesystem::path& store) {
+[[noreturn]] void RunController(const std::filesystem::path& store, std::chrono::seconds session_timeout) {
   std::filesystem::create_directories(store);
   std::vector<Cluster::Bytes> stored;
   for (int number = 1; std::filesystem::exists(store / std::to_string(number)); ++number) {
@@ -126,7 +126,7 @@ std::string Describe(const Partition& partition) {
     stored.push_back(FromHex(hex));
   }
   std::unique_ptr<Cluster> cluster;
-  Check(Cluster::Load({.cluster_id = kClusterId}, stored, cluster));
+  Check(Cluster::Load({.cluster_id = kClusterId, .session_timeout = session_timeout}, stored, cluster));
 
   std::thread([&] {
     for (;; std::this_thread::sleep_for(10ms)) {
@@ -317,7 +317,7 @@ class Broker {
 
 int main(int argc, char** argv) {
   const Words arguments(argv + 1, argv + argc);
-  if (arguments.at(0) == "controller") RunController(arguments.at(1));
+  if (arguments.at(0) == "controller") RunController(arguments.at(1), std::chrono::seconds(std::stoi(arguments.at(2))));
 
   Broker broker(arguments);
   Serve([&](int32_t, const Cluster::Bytes& reply) { return broker.member().Apply(reply); },

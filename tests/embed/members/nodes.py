@@ -105,6 +105,8 @@ class Node:
 class Nodes:
     """`table` is none, memory, heap or rocksdb. Call close at the end."""
 
+    session_seconds = 6
+
     def __init__(self, home: Path, node_program: Path, table: str, *properties: str):
         home.mkdir(parents=True, exist_ok=True)
         self.home, self.program, self.table, self.properties = home, node_program, table, properties
@@ -124,7 +126,7 @@ class Nodes:
         if node in self.nodes:
             self.nodes[node].kill()
         words = (self.home / f"broker{node}", node, self.first_port + node - 1, self.table, *self.properties)
-        command = (node_program or self.program, *(("controller", self.home / "store") if node == CONTROLLER else words))
+        command = (node_program or self.program, *(("controller", self.home / "store", self.session_seconds) if node == CONTROLLER else words))
         self.nodes[node] = Node(command, self.home / f"events{node}", deliver)
 
     def start_all(self, *settings: str, replicas=IDS):
