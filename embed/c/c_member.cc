@@ -40,9 +40,7 @@ Member::Options ReadMemberOptions(const slipstream_member_options& given, EventQ
   options.send = [&events](Member::Bytes report) {
     events.PushMade([&] { return std::make_unique<ReportEvent>(std::move(report)); });
   };
-  options.on_change = [&events](const std::vector<Replicas::State>& states) {
-    events.PushMade([&] { return std::make_unique<ChangeEvent>(states); });
-  };
+  options.on_change = PushChanges(events);
   return options;
 }
 
@@ -59,6 +57,12 @@ int32_t ShowPhase(Member::Phase phase) {
 }
 
 }  // namespace
+
+decltype(Member::Options::on_change) PushChanges(EventQueue& events) {
+  return [&events](const std::vector<Replicas::State>& states) {
+    events.PushMade([&] { return std::make_unique<ChangeEvent>(states); });
+  };
+}
 
 extern "C" {
 

@@ -16,7 +16,8 @@ Node::Tls ReadTls(const slipstream_tls& tls) {
 }
 
 Node::Options ReadNodeOptions(const slipstream_node_options& given) {
-  CheckFlags(given.flags, SLIPSTREAM_ON_ROCKSDB | uint32_t{SLIPSTREAM_WITH_NOTICES}, "options");
+  CheckFlags(given.flags, SLIPSTREAM_ON_ROCKSDB | uint32_t{SLIPSTREAM_WITH_NOTICES | SLIPSTREAM_WITH_REPLICAS},
+             "options");
   Node::Options options{.id = given.id,
                         .directory = ReadText(given.directory, "directory"),
                         .listen = TextOrEmpty(given.listen),
@@ -39,7 +40,9 @@ Node::Status CloseNode(SharedNode& shared) {
     const std::lock_guard guard(shared.beginning);
     shared.is_closed = true;
   }
-  Node::Status closed = shared.node->Close();
+  const auto close = [&] { return shared.node->Close(); };
+  const bool ends_replicas = shared.replicas != nullptr && !shared.replicas->is_closed.exchange(true);
+  Node::Status closed = ends_replicas ? shared.replicas->EndAround(close) : close();
   shared.events.Close();
   return closed;
 }
@@ -64,8 +67,16 @@ slipstream_code slipstream_node_open(const slipstream_node_options* options, sli
       read.on_event = [&events = handle->shared->events](const Replicas::Event& event) {
         events.PushMade([&] { return MakeNotice(event, SLIPSTREAM_ABOUT_OTHER, -1); });
       };
+    std::unique_ptr<slipstream_replicas>& replicas = handle->shared->replicas;
+    if ((given.flags & SLIPSTREAM_WITH_REPLICAS) != 0) {
+      replicas = std::make_unique<slipstream_replicas>();
+      read.on_readable = PushReadable(replicas->events);
+      read.on_transaction_check = PushTransactionChecks(replicas->events);
+      read.on_change = PushChanges(replicas->events);
+    }
 
     Check(Node::Open(read, handle->shared->node));
+    if (replicas != nullptr) replicas->Attach(handle->shared->node->replicas(), read.id);
     handle->view.source = &handle->shared->node->cluster();
     *node = handle.release();
   });
@@ -206,6 +217,15 @@ slipstream_code slipstream_node_view(slipstream_node* node, const slipstream_vie
     NeedResult(view, "view");
     NeedNode(node);
     *view = &node->view;
+  });
+}
+
+slipstream_code slipstream_node_replicas(slipstream_node* node, slipstream_replicas** replicas,
+                                         slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(replicas, "replicas");
+    *replicas = NeedNode(node).replicas.get();
+    if (*replicas == nullptr) RefuseArgument("the node was opened without SLIPSTREAM_WITH_REPLICAS");
   });
 }
 

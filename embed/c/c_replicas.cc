@@ -142,15 +142,21 @@ Replicas::Options ReadReplicasOptions(const slipstream_replicas_options& given, 
   options.on_event = [&events](const Replicas::Event& notice) {
     events.PushMade([&] { return MakeNotice(notice, SLIPSTREAM_ABOUT_OTHER, -1); });
   };
-  if ((given.flags & SLIPSTREAM_WITH_READABLE) != 0)
-    options.on_readable = [&events](const std::vector<Replicas::Partition>& partitions) {
-      events.PushMade([&] { return MakeReadable(partitions); });
-    };
-  if ((given.flags & SLIPSTREAM_WITH_TRANSACTIONS) != 0)
-    options.on_transaction_check = [&events](const Replicas::TransactionCheck& check) {
-      events.PushMade([&] { return MakeTransactionCheck(check); });
-    };
+  if ((given.flags & SLIPSTREAM_WITH_READABLE) != 0) options.on_readable = PushReadable(events);
+  if ((given.flags & SLIPSTREAM_WITH_TRANSACTIONS) != 0) options.on_transaction_check = PushTransactionChecks(events);
   return options;
+}
+
+decltype(Replicas::Options::on_readable) PushReadable(EventQueue& events) {
+  return [&events](const std::vector<Replicas::Partition>& partitions) {
+    events.PushMade([&] { return MakeReadable(partitions); });
+  };
+}
+
+decltype(Replicas::Options::on_transaction_check) PushTransactionChecks(EventQueue& events) {
+  return [&events](const Replicas::TransactionCheck& check) {
+    events.PushMade([&] { return MakeTransactionCheck(check); });
+  };
 }
 
 extern "C" {
@@ -179,18 +185,15 @@ slipstream_code slipstream_replicas_adopt_copy(const slipstream_replicas_options
 
 slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstream_error* error) {
   return Call(error, [&] {
-    if (NeedOwn(replicas, "replicas").is_closed.exchange(true)) RefuseClosed();
-    { const std::lock_guard wait(replicas->beginning); }
-    replicas->tables.CloseAll();
-    const Replicas::Status closed = replicas->member ? replicas->member->Close() : replicas->standalone->Close();
-    replicas->calls.Finish();
-    replicas->events.Close();
-    Check(closed);
+    if (NeedOwn(replicas, "replicas").is_of_node()) RefuseArgument("these replicas are a node's; close that node");
+    if (replicas->is_closed.exchange(true)) RefuseClosed();
+    Check(replicas->EndAround(
+        [&] { return replicas->member ? replicas->member->Close() : replicas->standalone->Close(); }));
   });
 }
 
 void slipstream_replicas_free(slipstream_replicas* replicas) {
-  if (replicas == nullptr || replicas->process != ::getpid()) return;
+  if (replicas == nullptr || replicas->process != ::getpid() || replicas->is_of_node()) return;
   replicas->is_closed = true;  // calls with a tag that have not begun end at once
   replicas->tables.CloseAll();
   delete replicas;
@@ -343,3 +346,13 @@ slipstream_code slipstream_replicas_counters(slipstream_replicas* replicas, slip
 
 }  // extern "C"
 }  // namespace slipstream::c
+
+slipstream::Replicas::Status slipstream_replicas::EndAround(
+    const std::function<slipstream::Replicas::Status()>& close) {
+  { const std::lock_guard wait(beginning); }
+  tables.CloseAll();
+  slipstream::Replicas::Status closed = close();
+  calls.Finish();
+  events.Close();
+  return closed;
+}

@@ -6,6 +6,7 @@
 #include <shared_mutex>
 
 #include "embed/c/event_queue.h"
+#include "embed/c/replicas_handle.h"
 #include "embed/c/view_handle.h"
 #include "slipstream/node.h"
 
@@ -14,6 +15,7 @@ namespace slipstream::c {
 // Its transactions keep it, so that they may outlive the handle.
 struct SharedNode {
   EventQueue events;
+  std::unique_ptr<slipstream_replicas> replicas;  // nullptr: the user does not want them
   std::unique_ptr<Node> node;
   std::shared_mutex beginning;  // shared while a call with a tag begins, so that its event precedes the queue's end
   std::atomic<bool> is_closed{false};

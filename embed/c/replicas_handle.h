@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <shared_mutex>
 #include <string>
@@ -19,13 +20,16 @@ struct slipstream_replicas {
     replicas = &opened;
     address = opened.address();
     broker_id = id;
-    events.RunCallbacksOf(opened);
+    if (!is_of_node()) events.RunCallbacksOf(opened);
   }
+  bool is_of_node() const { return standalone == nullptr && member == nullptr; }
+  // Ends the calls, the tables and the events around `close`, which closes `replicas`. REQUIRES: `is_closed`.
+  slipstream::Replicas::Status EndAround(const std::function<slipstream::Replicas::Status()>& close);
 
   slipstream::c::EventQueue events;  // outlives the replicas, whose destructor pushes events
   std::unique_ptr<slipstream::Replicas> standalone;
   std::unique_ptr<slipstream::controller::Member> member;
-  slipstream::Replicas* replicas = nullptr;  // `standalone`, or those of `member`
+  slipstream::Replicas* replicas = nullptr;  // `standalone`, or those of `member` or of a node
   slipstream_view view;                      // of `member`
   slipstream::c::TableHandles tables;
   std::string address;
@@ -41,6 +45,11 @@ namespace slipstream::c {
 
 // The callbacks of the result push to `events`.
 Replicas::Options ReadReplicasOptions(const slipstream_replicas_options& given, EventQueue& events);
+
+// These return such callbacks.
+decltype(Replicas::Options::on_readable) PushReadable(EventQueue& events);
+decltype(Replicas::Options::on_transaction_check) PushTransactionChecks(EventQueue& events);
+decltype(controller::Member::Options::on_change) PushChanges(EventQueue& events);
 
 inline Replicas& ReplicasOf(slipstream_replicas* handle) { return *NeedOpen(handle, "replicas").replicas; }
 

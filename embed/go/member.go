@@ -61,19 +61,22 @@ func OpenMember(options MemberOptions) (*Member, error) {
 }
 
 func (m *Member) dispatch(options MemberOptions, event *C.slipstream_event) {
-	switch event.kind {
-	case C.SLIPSTREAM_EVENT_REPORT:
-		select {
-		case <-m.reports: // the new report replaces it
-		default:
-		}
-		m.reports <- C.GoBytes(unsafe.Pointer(event.report), C.int(event.report_length))
-	case C.SLIPSTREAM_EVENT_CHANGE:
-		if options.OnChange != nil {
-			options.OnChange(listFromC(event.states, event.state_count, func(c *C.slipstream_state) State { return *stateFromC(c) }))
-		}
+	if event.kind != C.SLIPSTREAM_EVENT_REPORT {
+		options.dispatch(event)
+		return
+	}
+	select {
+	case <-m.reports: // the new report replaces it
 	default:
+	}
+	m.reports <- C.GoBytes(unsafe.Pointer(event.report), C.int(event.report_length))
+}
+
+func (options MemberOptions) dispatch(event *C.slipstream_event) {
+	if event.kind != C.SLIPSTREAM_EVENT_CHANGE {
 		options.Replicas.dispatch(event)
+	} else if options.OnChange != nil {
+		options.OnChange(listFromC(event.states, event.state_count, func(c *C.slipstream_state) State { return *stateFromC(c) }))
 	}
 }
 

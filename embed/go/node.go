@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
 	"unsafe"
 )
@@ -41,12 +42,21 @@ type NodeOptions struct {
 	CacheBytes          uint64        // of all tables on RocksDB; 0: 64 MiB
 	SessionTimeout      time.Duration // a node that is silent for longer is dead; 0: 6 seconds
 	OnNotice            func(Notice)  // must not wait; nil: warnings and errors go to stderr
+
+	// A server of Kafka's protocol sets all three, and then may use Node.Replicas. They are as in Options and MemberOptions.
+	OnChange           func([]State)
+	OnReadable         func([]Partition)
+	OnTransactionCheck func(TransactionCheck)
 }
 
 func (o NodeOptions) pass(function func(*C.slipstream_node_options, *C.slipstream_error) C.slipstream_code) error {
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
 	var err error
+	hasReplicas := o.OnChange != nil
+	if (o.OnReadable != nil) != hasReplicas || (o.OnTransactionCheck != nil) != hasReplicas {
+		err = &Error{InvalidArgument, invalidRequest, "set all of OnChange, OnReadable and OnTransactionCheck, or none"}
+	}
 	text := func(text string) *C.char {
 		err = cmp.Or(err, checkTexts(text))
 		return pinnedString(text, &pinner)
@@ -56,7 +66,7 @@ func (o NodeOptions) pass(function func(*C.slipstream_node_options, *C.slipstrea
 	}
 	given := C.slipstream_node_options{
 		size: C.sizeof_slipstream_node_options, id: C.int32_t(o.ID), directory: text(o.Dir), listen: text(o.Listen), tls: tls(o.TLS),
-		flags: flagIf(o.OnRocksDB, C.SLIPSTREAM_ON_ROCKSDB) | flagIf(o.OnNotice != nil, C.SLIPSTREAM_WITH_NOTICES),
+		flags: flagIf(o.OnRocksDB, C.SLIPSTREAM_ON_ROCKSDB) | flagIf(o.OnNotice != nil, C.SLIPSTREAM_WITH_NOTICES) | flagIf(hasReplicas, C.SLIPSTREAM_WITH_REPLICAS),
 		etcd:  text(strings.Join(o.Etcd.URLs, ",")), etcd_tls: tls(o.Etcd.TLS), etcd_user: text(o.Etcd.User), etcd_password: text(o.Etcd.Password),
 		controller: text(o.Controller), cluster_id: text(o.ClusterID), properties: text(o.Properties), client_address: text(o.ClientAddress),
 		rack: text(o.Rack), cache_bytes: C.size_t(o.CacheBytes), session_timeout_ms: durationToC(o.SessionTimeout),
@@ -75,6 +85,9 @@ type Node struct {
 	View
 	calls
 	handle *C.slipstream_node
+
+	replicas *Replicas
+	polling  sync.WaitGroup // of the replicas, whose handle ends with that of the node
 }
 
 // OpenNode opens the directory, and listens. It does not wait for other nodes.
@@ -91,9 +104,23 @@ func OpenNode(options NodeOptions) (*Node, error) {
 
 	n := &Node{calls: calls{hasHandle: true}, handle: handle}
 	n.View = View{&n.calls, view}
+	if options.OnChange != nil {
+		n.openReplicas(MemberOptions{OnChange: options.OnChange, Replicas: Options{OnReadable: options.OnReadable, OnTransactionCheck: options.OnTransactionCheck}})
+	}
 	go n.poll(options.OnNotice)
 	return n, nil
 }
+
+func (n *Node) openReplicas(callbacks MemberOptions) {
+	var handle *C.slipstream_replicas
+	must(func(e *C.slipstream_error) C.slipstream_code { return C.slipstream_node_replicas(n.handle, &handle, e) })
+	n.replicas = &Replicas{calls: calls{hasHandle: true}, handle: handle}
+	n.polling.Go(func() { n.replicas.poll(callbacks.dispatch) })
+}
+
+// Replicas is for a server that appends and reads its clients' batches itself, as on Member.Replicas; nil: the options have no OnChange.
+// Append nothing there to a table that Update changes, since a commit could miss that record.
+func (n *Node) Replicas() *Replicas { return n.replicas }
 
 func (n *Node) poll(onNotice func(Notice)) {
 	n.takeEvents(eventQueue{
@@ -104,6 +131,7 @@ func (n *Node) poll(onNotice func(Notice)) {
 			return C.slipstream_node_poll(n.handle, events, capacity, timeoutMillis, count, e)
 		},
 	}, func(event *C.slipstream_event) { onNotice(noticeFromC(event, event.notice)) })
+	n.polling.Wait()
 	C.slipstream_node_free(n.handle)
 }
 

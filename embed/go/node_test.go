@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func succeed(t *testing.T, err error) {
+func succeed(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -20,7 +20,7 @@ func succeed(t *testing.T, err error) {
 }
 
 // openNodes returns nodes 1 to count. The first has the controller's state.
-func openNodes(t *testing.T, count int32) (nodes []*Node) {
+func openNodes(t testing.TB, count int32) (nodes []*Node) {
 	controller := "1@127.0.0.1:1"
 	for id := int32(1); id <= count; id++ {
 		node, err := OpenNode(NodeOptions{ID: id, Dir: t.TempDir(), Listen: "127.0.0.1:0", Controller: controller, OnNotice: func(Notice) {}})
@@ -126,5 +126,38 @@ func TestNodeErrorsSayWhatHasHappened(t *testing.T) {
 	}
 	if _, err := nodes[1].Append(ctx, events, Record{}); !errors.Is(err, ErrClosed) {
 		t.Fatal(err)
+	}
+}
+
+func TestAServerAppendsToTheReplicasOfItsNode(t *testing.T) {
+	readable, changed := make(chan []Partition, 100), make(chan []State, 100)
+	options := NodeOptions{ID: 1, Dir: t.TempDir(), Listen: "127.0.0.1:0", OnReadable: func(partitions []Partition) { readable <- partitions }}
+	if _, err := OpenNode(options); !errors.Is(err, ErrInvalidArgument) {
+		t.Fatalf("with one of three callbacks: %v", err)
+	}
+	options.OnChange, options.OnTransactionCheck = func(states []State) { changed <- states }, func(TransactionCheck) {}
+	node, err := OpenNode(options)
+	succeed(t, err)
+	_, err = node.Log(t.Context(), "events")
+	succeed(t, err)
+
+	events := Partition{Topic: "events"}
+	for !slices.ContainsFunc(<-changed, func(state State) bool { return state.Partition == events }) {
+	}
+	_, err = node.Replicas().AppendRecord(RecordRequest{Partition: events})
+	succeed(t, err)
+	if got := <-readable; !slices.Equal(got, []Partition{events}) {
+		t.Errorf("readable: %v", got)
+	}
+
+	if err := node.Replicas().Close(); !errors.Is(err, ErrInvalidArgument) {
+		t.Errorf("closing only the replicas: %v", err)
+	}
+	succeed(t, node.Close())
+	if _, err := node.Replicas().AppendRecord(RecordRequest{Partition: events}); !errors.Is(err, ErrClosed) {
+		t.Errorf("after Close: %v", err)
+	}
+	if _, err := OpenNode(NodeOptions{ID: 1, Dir: options.Dir + "/log", Listen: "127.0.0.1:0"}); err == nil || !strings.Contains(err.Error(), "is a log dir") {
+		t.Errorf("a log dir as the directory: %v", err)
 	}
 }

@@ -214,6 +214,7 @@ std::string Node::Metrics() const {
 
 const controller::View& Node::cluster() const { return engine_->cluster(); }
 const Replicas& Node::replicas() const { return engine_->replicas(); }
+Replicas& Node::replicas() { return engine_->replicas(); }
 std::shared_ptr<const Table> Node::table(const Partition& partition) const { return engine_->FindTable(partition); }
 
 }  // namespace slipstream

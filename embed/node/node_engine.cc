@@ -23,6 +23,9 @@ absl::Status CheckNodeOptions(const Node::Options& options) {
   const Node::Tls& tls = options.tls;
   if (options.id < 0) return refuse("id is below 0");
   if (options.directory.empty()) return refuse("directory is empty");
+  if (SystemFileIo().Exists(options.directory / "meta.properties"))  // this node would begin without those records
+    return refuse(absl::StrCat(options.directory.native(), " is a log dir; to give it to a node, make it the folder '",
+                               kLogFolder, "' in a new directory"));
   if (tls.ca.empty() != tls.certificate.empty() || tls.ca.empty() != tls.key.empty())
     return refuse("tls needs all of ca, certificate and key");
   if (!options.etcd.urls.empty() && !options.controller.empty())
@@ -55,6 +58,9 @@ controller::Member::Options ToMemberOptions(const Node::Options& options) {
                                                   .on_event = options.on_event},
                                      .client_address = options.client_address,
                                      .rack = options.rack};
+  member.on_change = options.on_change;
+  member.replicas.on_readable = options.on_readable;
+  member.replicas.on_transaction_check = options.on_transaction_check;
   if (options.tls.ca.empty()) return member;
 
   std::map<std::string, std::string>& properties = member.replicas.properties;

@@ -79,6 +79,11 @@ class Node final {
     Table::Backend table_backend = {};
     // A node that is silent for longer counts as dead. One whose process has ended does so at once.
     std::chrono::milliseconds session_timeout{6'000};
+
+    // For a server of Kafka's protocol on replicas(); as in Replicas::Options and Member::Options.
+    std::function<void(const std::vector<Partition>&)> on_readable = {};
+    std::function<void(const Replicas::TransactionCheck&)> on_transaction_check = {};
+    std::function<void(const std::vector<Replicas::State>&)> on_change = {};
   };
 
   // Opens the directory, and listens. Does not wait for other nodes.
@@ -202,6 +207,9 @@ class Node final {
   // this node has none of that partition.
   const Replicas& replicas() const;
   std::shared_ptr<const Table> table(const Partition& partition) const;
+  // For a server that appends its clients' batches itself, as on Member::replicas. Append nothing here to a table that
+  // Update changes, since a commit could miss that record.
+  Replicas& replicas();
 
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;

@@ -453,6 +453,7 @@ pub struct slipstream_tls {
 plain!(slipstream_tls);
 
 pub const SLIPSTREAM_WITH_NOTICES: u32 = 2;
+pub const SLIPSTREAM_WITH_REPLICAS: u32 = 4;
 
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
@@ -1055,6 +1056,7 @@ unsafe extern "C" {
     pub fn slipstream_node_health(node: *mut slipstream_node, health: *mut *mut slipstream_health, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_node_metrics(node: *mut slipstream_node, text: *mut *mut slipstream_bytes, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_node_view(node: *mut slipstream_node, view: *mut *const slipstream_view, error: *mut slipstream_error) -> slipstream_code;
+    pub fn slipstream_node_replicas(node: *mut slipstream_node, replicas: *mut *mut slipstream_replicas, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_batch_make(records: *const slipstream_record, count: usize, batch: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_batch_make_for(producer: *const slipstream_batch_producer, records: *const slipstream_record, count: usize, batch: *mut *mut slipstream_batches, error: *mut slipstream_error) -> slipstream_code;
     pub fn slipstream_reader_of_event(event: *const slipstream_event, reader: *mut *mut slipstream_reader, error: *mut slipstream_error) -> slipstream_code;

@@ -7,6 +7,7 @@
 #define SLIPSTREAM_C_NODE_H
 
 #include "slipstream/c/cluster.h"
+#include "slipstream/c/replicas.h"
 #include "slipstream/c/table.h"
 
 #ifdef __cplusplus
@@ -22,11 +23,13 @@ typedef struct slipstream_tls {
   const char* key;
 } slipstream_tls;
 
-// Notices are events, so poll them. Without this flag warnings and errors go to stderr.
-enum { SLIPSTREAM_WITH_NOTICES = 2 };
+enum {
+  SLIPSTREAM_WITH_NOTICES = 2,  // notices are events, so poll them; else warnings and errors go to stderr
+  SLIPSTREAM_WITH_REPLICAS = 4  // you serve Kafka's protocol from slipstream_node_replicas
+};
 typedef struct slipstream_node_options {
   uint32_t size;
-  uint32_t flags;  // ON_ROCKSDB, WITH_NOTICES
+  uint32_t flags;  // ON_ROCKSDB, WITH_NOTICES, WITH_REPLICAS
   int32_t id;
   int32_t session_timeout_ms;  // 0: 6 seconds
   const char* directory;
@@ -158,6 +161,10 @@ SLIPSTREAM_RESULT slipstream_node_health(slipstream_node* node, slipstream_healt
 // Returns Prometheus' text format.
 SLIPSTREAM_RESULT slipstream_node_metrics(slipstream_node* node, slipstream_bytes** text, slipstream_error* error);
 SLIPSTREAM_RESULT slipstream_node_view(slipstream_node* node, const slipstream_view** view, slipstream_error* error);
+// Needs SLIPSTREAM_WITH_REPLICAS. The node closes and frees the replicas. Poll them as a member that has
+// SLIPSTREAM_WITH_TRANSACTIONS and SLIPSTREAM_WITH_READABLE; they have no reports and no notices.
+SLIPSTREAM_RESULT slipstream_node_replicas(slipstream_node* node, slipstream_replicas** replicas,
+                                           slipstream_error* error);
 
 #ifdef __cplusplus
 }

@@ -64,7 +64,7 @@ class LateCommits : public OpenNodes {
     ASSERT_THAT(node(0).cluster().DescribePartition(kTable, partition), Works());
     term_ = {kTable, ToUuid(partition.state.topic_id), partition.state.leader_epoch};
 
-    auto& replicas = const_cast<Replicas&>(node(0).replicas());
+    Replicas& replicas = node(0).replicas();
     std::unique_ptr<Table> table;
     ASSERT_THAT(Table::Open(replicas, {kTable}, table), Works());
     ASSERT_THAT(table->WaitFor(0, kPatience), Works());
