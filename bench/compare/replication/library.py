@@ -46,7 +46,7 @@ def build_in_go(module: pathlib.Path, output: str, *packages: str) -> None:
 
 
 def build_example(programs: pathlib.Path) -> None:
-    build_in_go(ROOT / "examples" / "go-broker", f"{programs}/", "./broker", "./controller")
+    build_in_go(ROOT / "examples" / "go-broker", f"{programs}/", "./broker")
 
 
 @contextlib.contextmanager
@@ -62,4 +62,4 @@ def library_cluster(directory: pathlib.Path, brokers: int) -> Iterator[Cluster]:
             return stack.enter_context(running(directory, [*OWN_SESSION, command, *flags]))
 
         go = GoCluster(start, programs, directory)
-        yield LibraryCluster(go.address(0), [Node(broker, go.address(broker), go.runs[broker].process.pid, go.dir(broker)) for broker in BROKERS])
+        yield LibraryCluster(go.address(1), [Node(broker, go.address(broker), go.runs[broker].process.pid, go.log_dir(broker)) for broker in BROKERS])

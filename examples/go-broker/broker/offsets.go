@@ -1,6 +1,7 @@
 package main
 
 import (
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"slipstream.example/slipstream"
@@ -35,8 +36,12 @@ func (b *broker) offsetForLeaderEpoch(request *kmsg.OffsetForLeaderEpochRequest)
 		for _, wanted := range topic.Partitions {
 			partition := slipstream.Partition{Topic: topic.Topic, Index: wanted.Partition}
 			end, err := b.replicas.FindEpochEnd(partition, wanted.LeaderEpoch, wanted.CurrentLeaderEpoch)
+			code := slipstream.KafkaError(err)
+			if err == nil && end.EndOffset < 0 && wanted.LeaderEpoch >= 0 {
+				code = kerr.UnknownLeaderEpoch.Code // the consumer has read from a later leader, and must not give up its position
+			}
 			results.Partitions = append(results.Partitions, kmsg.OffsetForLeaderEpochResponseTopicPartition{
-				Partition: wanted.Partition, ErrorCode: slipstream.KafkaError(err), LeaderEpoch: end.LeaderEpoch, EndOffset: end.EndOffset,
+				Partition: wanted.Partition, ErrorCode: code, LeaderEpoch: end.LeaderEpoch, EndOffset: end.EndOffset,
 			})
 		}
 		response.Topics = append(response.Topics, results)

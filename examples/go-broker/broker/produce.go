@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"slipstream.example/go-broker/coordinator"
 	"slipstream.example/slipstream"
 )
 
@@ -56,9 +57,15 @@ func (b *broker) appendAll(request *kmsg.ProduceRequest) []slipstream.AppendResu
 			})
 		}
 	}
-	if request.Acks < -1 || request.Acks > 1 {
-		err := &slipstream.Error{Code: slipstream.InvalidArgument, KafkaError: kerr.InvalidRequiredAcks.Code, Message: "acks must be -1, 0 or 1"}
+	refuseAll := func(refusal *kerr.Error, why string) []slipstream.AppendResult {
+		err := &slipstream.Error{Code: slipstream.InvalidArgument, KafkaError: refusal.Code, Message: why}
 		return slices.Repeat([]slipstream.AppendResult{{Err: err}}, len(appends))
+	}
+	if request.Acks < -1 || request.Acks > 1 {
+		return refuseAll(kerr.InvalidRequiredAcks, "acks must be -1, 0 or 1")
+	}
+	if slices.ContainsFunc(request.Topics, func(topic kmsg.ProduceRequestTopic) bool { return topic.Topic == coordinator.Topic }) {
+		return refuseAll(kerr.InvalidTopicException, "only the coordinator writes to "+coordinator.Topic)
 	}
 	return b.replicas.AppendAll(appends)
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"log"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"slipstream.example/slipstream"
@@ -11,15 +10,7 @@ import (
 
 // checkTransaction asks the coordinator before Slipstream appends the first batch of a transaction to a partition.
 func (b *broker) checkTransaction(check slipstream.TransactionCheck) {
-	request := &kmsg.AddPartitionsToTxnRequest{Version: 4, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{{
-		TransactionalID: check.TransactionalID, ProducerID: check.ProducerID, ProducerEpoch: check.ProducerEpoch, VerifyOnly: true,
-		Topics: []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: check.Partition.Topic, Partitions: []int32{check.Partition.Index}}},
-	}}}
-	code := kerr.CoordinatorNotAvailable.Code
-	if response, err := b.handle(request); err == nil {
-		code = response.(*kmsg.AddPartitionsToTxnResponse).ErrorCode
-	}
-	if err := b.replicas.AnswerCheck(check.ID, code); err != nil {
+	if err := b.replicas.AnswerCheck(check.ID, b.coordinator.Verify(check)); err != nil {
 		log.Print(err)
 	}
 }

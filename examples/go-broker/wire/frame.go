@@ -18,19 +18,14 @@ const (
 	keptBytesMax  = 1 << 20
 )
 
-// ReadSized returns a message without the size that precedes it.
-func ReadSized(connection io.Reader, bytesMax uint32) ([]byte, error) {
-	return readSizedInto(nil, connection, bytesMax)
-}
-
-// readSizedInto uses the memory of spare if that is enough.
-func readSizedInto(spare []byte, connection io.Reader, bytesMax uint32) ([]byte, error) {
+// readSized returns a message without the size that precedes it. It uses the memory of spare if that is enough.
+func readSized(spare []byte, connection io.Reader) ([]byte, error) {
 	var size uint32
 	if err := binary.Read(connection, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if size > bytesMax {
-		return nil, fmt.Errorf("a frame of %d bytes is above the limit of %d", size, bytesMax)
+	if size > frameBytesMax {
+		return nil, fmt.Errorf("a frame of %d bytes is above the limit of %d", size, frameBytesMax)
 	}
 	message := slices.Grow(spare[:0], int(size))[:size]
 	_, err := io.ReadFull(connection, message)
@@ -38,7 +33,7 @@ func readSizedInto(spare []byte, connection io.Reader, bytesMax uint32) ([]byte,
 }
 
 func readFrame(connection io.Reader) (*kbin.Reader, error) {
-	frame, err := ReadSized(connection, frameBytesMax)
+	frame, err := readSized(nil, connection)
 	return &kbin.Reader{Src: frame}, err
 }
 
@@ -60,7 +55,7 @@ func newServedConnection(connection io.ReadWriter) *servedConnection {
 
 // readRequest returns a frame that is valid until the next call.
 func (connection *servedConnection) readRequest() (*kbin.Reader, error) {
-	frame, err := readSizedInto(connection.request, connection, frameBytesMax)
+	frame, err := readSized(connection.request, connection)
 	if cap(frame) <= keptBytesMax {
 		connection.request = frame
 	}

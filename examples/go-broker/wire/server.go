@@ -25,7 +25,7 @@ var versions = map[kmsg.Key]struct{ min, max int16 }{
 	kmsg.CreateTopics:         {2, 4},
 	kmsg.InitProducerID:       {0, 4},
 	kmsg.OffsetForLeaderEpoch: {2, 4},
-	kmsg.AddPartitionsToTxn:   {0, 4}, // 4 is for brokers only
+	kmsg.AddPartitionsToTxn:   {0, 3},
 	kmsg.EndTxn:               {0, 3},
 	kmsg.WriteTxnMarkers:      {1, 1},
 }
@@ -36,17 +36,6 @@ type Handler func(kmsg.Request) (kmsg.Response, error)
 
 // Serve handles the requests of each connection one after the other, as Kafka does. That keeps a producer's batches in order.
 func Serve(listener net.Listener, handle Handler) {
-	Accept(listener, func(connection net.Conn) (err error) {
-		served := newServedConnection(connection)
-		for err == nil {
-			err = serveRequest(served, handle)
-		}
-		return err
-	})
-}
-
-// Accept runs serve for each connection on a goroutine of its own, and closes the connection when serve has failed.
-func Accept(listener net.Listener, serve func(net.Conn) error) {
 	for {
 		connection, err := listener.Accept()
 		if err != nil {
@@ -56,7 +45,11 @@ func Accept(listener net.Listener, serve func(net.Conn) error) {
 		}
 		go func() {
 			defer connection.Close()
-			if err := serve(connection); !errors.Is(err, io.EOF) {
+			var err error
+			for served := newServedConnection(connection); err == nil; {
+				err = serveRequest(served, handle)
+			}
+			if !errors.Is(err, io.EOF) {
 				log.Printf("closing the connection of %s: %v", connection.RemoteAddr(), err)
 			}
 		}()

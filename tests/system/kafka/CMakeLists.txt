@@ -46,7 +46,7 @@ slipstream_kafka_test(clients long 4.4.0 60 SAMPLE 15
   test_clients.ClientsTest.test_kafka_python)
 slipstream_kafka_test(go_broker long 4.4.0 130 SAMPLE 30
   test_go_broker.GoBrokerTest.test_all_are_killed_and_the_first_returns_empty
-  test_go_broker.GoBrokerTest.test_directories_with_a_cluster_json_are_upgraded)
+  test_go_broker.UpgradeTest.test_directories_with_a_cluster_json_are_upgraded)
 slipstream_kafka_test(go_broker_etcd long 4.4.0 150 SAMPLE 40
   test_go_broker_etcd.EtcdTest.test_nothing_is_lost_when_leaders_die_with_the_controller)
 slipstream_keep_apart(kafka_cluster kafka_cluster_sample kafka_cluster_clients)

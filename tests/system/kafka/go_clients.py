@@ -6,7 +6,7 @@ import subprocess
 
 from tests.support.log_files import read_log
 from tests.support.program_runs import ProgramTestCase, wait_until
-from tests.system.kafka.go_cluster import BROKERS, GoCluster, build
+from tests.system.kafka.go_cluster import BROKERS, EtcdCluster, build
 from tests.system.kafka.kafka_cluster import java_command, kafka_script
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -61,7 +61,7 @@ class Client:
 
 
 class ClientsTestCase(ProgramTestCase):
-    cluster_class = GoCluster
+    cluster_class = EtcdCluster
 
     @classmethod
     def set_up_class(cls):
@@ -137,7 +137,7 @@ class ClientsTestCase(ProgramTestCase):
 
     def assert_replicas_are_equal(self):
         def are_equal():
-            return all(len({read_log(self.cluster.dir(broker) / f"{TOPIC}-{partition}").rstrip(b"\0") for broker in BROKERS}) == 1
+            return all(len({read_log(self.cluster.log_dir(broker) / f"{TOPIC}-{partition}").rstrip(b"\0") for broker in BROKERS}) == 1
                        for partition in range(PARTITIONS))
 
         self.ledger.wait_for_full_isr(TOPIC)

@@ -1,18 +1,24 @@
-"""The controllers and the three brokers of examples/go-broker, built against an installed Slipstream."""
+"""The three brokers of examples/go-broker, built against an installed Slipstream."""
 
+import base64
+import contextlib
+import json
 import os
 import shutil
 import subprocess
+import urllib.request
 
+from tests.support.api_keys import METADATA
+from tests.support.kafka_wire import array
 from tests.support.ports import free_port_range
 from tests.support.program_runs import ROOT, program, wait_until
-from tests.system.kafka.ledger import Ledger
+from tests.system.kafka.ledger import NO_RESPONSE, Ledger, call
 
 BROKERS = (1, 2, 3)
 
 
 def build(work):
-    """Returns the folder with both programs. The library is the one that was built or installed with the program under test."""
+    """Returns the folder with the program. The library is the one that was built or installed with the program under test."""
     prefix = program().parent.parent
     if (program().parent / "cmake_install.cmake").exists():
         prefix = work / "prefix"
@@ -21,53 +27,52 @@ def build(work):
     environment = {**os.environ, "PKG_CONFIG_PATH": str(description.parent), "GOFLAGS": "-mod=readonly -buildvcs=false"}
     # Go's cache knows neither the library's headers nor what pkg-config says. Flags with the path make it compile the binding again.
     environment["CGO_LDFLAGS"] = f"-Wl,-rpath,{description.parent.parent}"
-    subprocess.run(["go", "build", "-o", f"{work}/bin/", "./broker", "./controller"], cwd=ROOT / "examples" / "go-broker",
+    subprocess.run(["go", "build", "-o", f"{work}/bin/", "./broker"], cwd=ROOT / "examples" / "go-broker",
                    env=environment, check=True)
     return work / "bin"
 
 
 class GoCluster:
-    """`start` runs a program, as ProgramTestCase.start does. `runs` has the newest process of each broker, and the controller's as 0."""
+    """`start` runs a program, as ProgramTestCase.start does. `runs` has the newest process of each broker. Broker 1 has the controller's state."""
 
     def __init__(self, start, programs, directory):
         self._start, self._programs, self._directory = start, programs, directory
-        self._port = free_port_range(12)  # 0 to 3 for clients, 4 to 7 for brokers; the others are for EtcdCluster
-        self._rpc = self._at(4)
+        self._port = free_port_range(8)  # 1 to 3 for clients, 5 to 7 for brokers; the others are for etcd
         self.bootstrap = ",".join(map(self.address, BROKERS))
-        self.ledger = Ledger(self._at(0))
+        self.ledger = Ledger(self.address(1))
         self.runs = {}
-        self._start_controllers()
-        for broker in BROKERS:
-            self.start_broker(broker)
+        self._store = self._start_store()
+        self.start_brokers(*BROKERS)
 
-    def _at(self, number):
+    def address(self, number):
         return f"127.0.0.1:{self._port + number}"
 
-    def address(self, node):
-        return self.ledger.bootstrap if node == 0 else self._at(node)
+    def dir(self, broker):
+        return self._directory / str(broker)
 
-    def dir(self, node):
-        return self._directory / str(node)
+    def log_dir(self, broker):
+        return self.dir(broker) / "log"
 
-    def _start_controllers(self):
-        self.start_controller()
+    def _start_store(self):
+        """Returns the brokers' flags for it."""
+        return "-controller", f"1@{self.address(5)}"
 
-    def start_controller(self, until="listening on"):
-        self.runs[0] = self._start("-listen", self.address(0), "-rpc", self._rpc, "-dir", self.dir(0), command=self._programs / "controller")
-        self.runs[0].wait_for_output(until)
+    def start_brokers(self, *brokers, flags=()):
+        """Returns when a controller has registered the new processes."""
+        for broker in brokers:
+            self.runs[broker] = self._start("-id", broker, "-listen", self.address(broker), "-replication", self.address(4 + broker),
+                                            *self._store, "-dir", self.dir(broker), *flags, command=self._programs / "broker")
+        for broker in brokers:
+            wait_until(lambda broker=broker: self._knows_itself(broker), lambda broker=broker: f"the registration of {self.runs[broker]}")
 
-    def start_broker(self, broker):
-        """Returns when the controller has registered the new process."""
-        def registrations():
-            return self.runs[0].output.count(f"broker {broker} is alive")
+    def _knows_itself(self, broker):
+        with contextlib.suppress(*NO_RESPONSE):
+            return broker in [each["id"] for each in call(self.address(broker), METADATA, 1, array([]))["brokers"]]
+        return False
 
-        before = registrations()
-        self.launch_broker(broker)
-        wait_until(lambda: registrations() > before, lambda: f"the registration of {self.runs[broker]}")
-
-    def launch_broker(self, broker, *flags):
-        self.runs[broker] = self._start("-id", broker, "-listen", self.address(broker), "-replication", self._at(4 + broker),
-                                        "-controller", self._rpc, "-dir", self.dir(broker), *flags, command=self._programs / "broker")
+    def ask_other_than(self, broker):
+        """Lets the ledger use a broker that stays."""
+        self.ledger.bootstrap = self.address(broker % len(BROKERS) + 1)
 
     def empty_disk(self, broker):
         shutil.rmtree(self.dir(broker))
@@ -96,30 +101,21 @@ class GoCluster:
 
 
 class EtcdCluster(GoCluster):
-    """Has an etcd of its own, and two controllers. Node 0 is the active one."""
+    """Has an etcd of its own."""
 
-    def _start_controllers(self):
+    def _start_store(self):
         tools = subprocess.run([ROOT / "scripts" / "setup", "--tools"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-        self._etcd, peers = f"http://{self._at(8)}", f"http://{self._at(9)}"
+        self._etcd, peers = f"http://{self.address(0)}", f"http://{self.address(4)}"
         self.runs["etcd"] = self._start(
             "--data-dir", self.dir("etcd"), "--listen-client-urls", self._etcd, "--advertise-client-urls", self._etcd, "--listen-peer-urls", peers,
             "--initial-advertise-peer-urls", peers, "--initial-cluster", f"default={peers}", command=f"{tools}/etcd")
+        return "-etcd", self._etcd
 
-        self._rpcs = {self._at(0): self._at(4), self._at(10): self._at(11)}  # by the address for clients, which is also a key of `runs`
-        self._rpc = ",".join(self._rpcs.values())
-        self.start_controller()
-        self.wait_for_takeover()
+    def controller(self):
+        """Returns the broker that has the lock."""
+        def holder():
+            body = json.dumps({"key": base64.b64encode(b"/go-broker/lock").decode()}).encode()
+            with urllib.request.urlopen(f"{self._etcd}/v3/kv/range", body, timeout=30) as response:
+                return next((int(base64.b64decode(lock["value"]).partition(b"@")[0]) for lock in json.load(response).get("kvs", ())), None)
 
-    def start_controller(self):
-        """Starts each one that does not run."""
-        for address, rpc in self._rpcs.items():
-            if address not in self.runs or not self.runs[address].running:
-                self.runs[address] = self._start("-listen", address, "-rpc", rpc, "-etcd", self._etcd, command=self._programs / "controller")
-
-    def wait_for_takeover(self):
-        def has_taken_over(address):
-            run = self.runs[address]
-            return run is not self.runs.get(0) and run.running and "listening on" in run.output.rpartition("standing by")[2]
-
-        self.ledger.bootstrap = wait_until(lambda: next(filter(has_taken_over, self._rpcs), None), "the next controller")
-        self.runs[0] = self.runs[self.ledger.bootstrap]
+        return wait_until(holder, "a controller")

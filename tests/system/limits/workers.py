@@ -156,7 +156,8 @@ class LibraryBroker(Broker):
 
     def start_replicas(self, follows: bool) -> dict[int, str]:
         self.log_dir.mkdir()
-        (self.files / "1").symlink_to(self.log_dir)
+        (self.files / "1").mkdir()
+        (self.files / "1" / "log").symlink_to(self.log_dir)
         cluster = GoCluster(self.start, self.test.go_programs(), self.files)
         self.run = cluster.runs[1]
         return {broker: cluster.address(broker) for broker in ((2, 1) if follows else (1,))}

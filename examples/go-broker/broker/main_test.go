@@ -1,4 +1,4 @@
-package cluster
+package main
 
 import (
 	"strings"
@@ -7,11 +7,11 @@ import (
 
 func TestOnlyLoopbackIsAllowedWithoutPlaintext(t *testing.T) {
 	for _, address := range []string{":0", "0.0.0.0:0", "[::]:0"} {
-		if _, err := Listen(address, false); err == nil || !strings.Contains(err.Error(), "-plaintext") {
+		if _, err := listenAt(address, false); err == nil || !strings.Contains(err.Error(), "-plaintext") {
 			t.Errorf("%s: got %v", address, err)
 		}
 	}
-	listener, err := Listen("127.0.0.1:0", false)
+	listener, err := listenAt("127.0.0.1:0", false)
 	if err != nil {
 		t.Fatal(err)
 	}

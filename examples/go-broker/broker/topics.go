@@ -1,25 +1,32 @@
 package main
 
 import (
+	"context"
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"slipstream.example/go-broker/coordinator"
 	"slipstream.example/slipstream"
 )
 
+const createTimeout = 20 * time.Second // the node waits for enough brokers, and Kafka's clients for 30 seconds
+
 // createTopics responds once the topics are stored. Slipstream checks them, and places their replicas.
-func (c *Controller) createTopics(request *kmsg.CreateTopicsRequest) kmsg.Response {
+func (b *broker) createTopics(request *kmsg.CreateTopicsRequest) kmsg.Response {
+	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
+	defer cancel()
 	response := kmsg.NewPtrCreateTopicsResponse()
 	for _, asked := range request.Topics {
 		result := kmsg.CreateTopicsResponseTopic{Topic: asked.Topic}
 		if topic, refusal := newTopic(asked, request.ValidateOnly); refusal != nil {
 			result.ErrorCode = refusal.Code
-		} else if err := c.CreateTopic(topic); err != nil {
+		} else if err := b.node.CreateTopic(ctx, topic); err != nil {
 			result.ErrorCode, result.ErrorMessage = slipstream.KafkaError(err), kmsg.StringPtr(err.Error())
 		}
 		response.Topics = append(response.Topics, result)
 	}
-	c.step()
 	return response
 }
 
@@ -28,8 +35,10 @@ func newTopic(asked kmsg.CreateTopicsRequestTopic, validateOnly bool) (slipstrea
 		Name: asked.Topic, Partitions: orThree(asked.NumPartitions), ReplicationFactor: orThree(asked.ReplicationFactor),
 		Settings: slipstream.Settings{}, Replicas: make([][]int32, len(asked.ReplicaAssignment)), ValidateOnly: validateOnly,
 	}
-	switch { // a client's 0 does not ask for the default
-	case topic.Partitions == 0:
+	switch {
+	case topic.Name == coordinator.Topic:
+		return topic, kerr.InvalidTopicException
+	case topic.Partitions == 0: // a client's 0 does not ask for the default
 		return topic, kerr.InvalidPartitions
 	case topic.ReplicationFactor == 0:
 		return topic, kerr.InvalidReplicationFactor

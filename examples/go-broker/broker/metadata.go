@@ -1,37 +1,28 @@
-package cluster
+package main
 
 import (
 	"errors"
-	"hash/crc32"
 	"net/netip"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"slipstream.example/go-broker/coordinator"
 	"slipstream.example/slipstream"
 )
 
-// BrokerIDMax leaves the higher node ids to the controllers.
-const BrokerIDMax = 1<<30 - 1
-
-// controllerNode shows a controller to clients as a node without partitions.
-// Its id follows from its address, because librdkafka keeps the address of a coordinator until the id changes.
-func controllerNode(address string) kmsg.MetadataResponseBroker {
-	return node(BrokerIDMax+1+int32(crc32.ChecksumIEEE([]byte(address))%BrokerIDMax), address)
-}
-
-// Metadata responds from the view of a broker or of the controller. controller is the address of the active one.
-func Metadata(request *kmsg.MetadataRequest, view *slipstream.View, controller string) (kmsg.Response, error) {
+// metadata names this broker as the controller, since each one takes CreateTopics.
+func (b *broker) metadata(request *kmsg.MetadataRequest) (kmsg.Response, error) {
+	view := &b.node.View
 	brokers, err := view.Brokers()
 	if len(brokers) == 0 {
 		return nil, errors.Join(errors.New("no broker is known yet"), err)
 	}
-	response, active := kmsg.NewPtrMetadataResponse(), controllerNode(controller)
-	response.ClusterID, response.ControllerID = kmsg.StringPtr(ID), active.NodeID
-	response.Brokers = append(response.Brokers, active)
+	response := kmsg.NewPtrMetadataResponse()
+	response.ClusterID, response.ControllerID = new(clusterID), b.self.NodeID
 	for _, broker := range brokers {
 		if broker.Alive {
-			response.Brokers = append(response.Brokers, node(broker.ID, broker.ClientAddress))
+			response.Brokers = append(response.Brokers, describeBroker(broker.ID, broker.ClientAddress))
 		}
 	}
 
@@ -54,6 +45,7 @@ func describeTopic(view *slipstream.View, name string) kmsg.MetadataResponseTopi
 	described, err := view.DescribeTopic(name)
 	topic := kmsg.NewMetadataResponseTopic()
 	topic.Topic, topic.ErrorCode = &name, slipstream.KafkaError(err)
+	topic.IsInternal = name == coordinator.Topic
 	for _, info := range described.Partitions {
 		partition := kmsg.MetadataResponseTopicPartition{
 			Partition: info.Partition.Index, Leader: info.Leader, LeaderEpoch: info.LeaderEpoch,
@@ -67,20 +59,23 @@ func describeTopic(view *slipstream.View, name string) kmsg.MetadataResponseTopi
 	return topic
 }
 
-// FindCoordinator names the active controller, which coordinates all transactions.
-func FindCoordinator(request *kmsg.FindCoordinatorRequest, controller string) kmsg.Response {
+func (b *broker) findCoordinator(request *kmsg.FindCoordinatorRequest) kmsg.Response {
 	const ofTransactions = 1
 	if request.CoordinatorType != ofTransactions {
 		return &kmsg.FindCoordinatorResponse{
 			NodeID: -1, ErrorCode: kerr.InvalidRequest.Code, ErrorMessage: kmsg.StringPtr("there are no consumer groups here; assign the partitions"),
 		}
 	}
-	active := controllerNode(controller)
-	return &kmsg.FindCoordinatorResponse{NodeID: active.NodeID, Host: active.Host, Port: active.Port}
+	leader, err := b.coordinator.Leader()
+	if err != nil {
+		return &kmsg.FindCoordinatorResponse{NodeID: -1, ErrorCode: kerr.CoordinatorNotAvailable.Code}
+	}
+	found := describeBroker(leader.ID, leader.ClientAddress)
+	return &kmsg.FindCoordinatorResponse{NodeID: found.NodeID, Host: found.Host, Port: found.Port}
 }
 
-// node takes the address of a listener, which is always IP:PORT.
-func node(id int32, address string) kmsg.MetadataResponseBroker {
+// describeBroker takes the address of a listener, which is always IP:PORT.
+func describeBroker(id int32, address string) kmsg.MetadataResponseBroker {
 	parsed, _ := netip.ParseAddrPort(address)
 	return kmsg.MetadataResponseBroker{NodeID: id, Host: parsed.Addr().String(), Port: int32(parsed.Port())}
 }
