@@ -136,8 +136,16 @@ asio::awaitable<Response> Caller::Commit(Write write, Bytes batch, Time began_at
   Producer producer = idle.back();
   idle.pop_back();
 
-  Response response = co_await Store(std::move(write), std::move(batch), producer, began_at, deadline);
+  Values writes;
+  if (turns_.HasTurn(write.transaction)) (void)ReadWrites(batch, writes);
+  Response response = co_await Store(write, std::move(batch), producer, began_at, deadline);
   idle.push_back(producer);
+
+  if (!response.status.ok()) writes.clear();
+  if (response.status.code != Code::kStale)
+    turns_.Pass(write.transaction, writes);
+  else if (write.conflicts == 0)  // after a later one the leader may keep its keys for it
+    co_await turns_.Take(write, response.values, deadline);
   co_return response;
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "embed/node/calls/key_turns.h"
 #include "embed/node/transport/peers.h"
 
 namespace slipstream::node {
@@ -23,18 +24,21 @@ struct Producer {
 class Caller {
  public:
   Caller(asio::io_context& io, Peers::Config peers, const Whereabouts& whereabouts)
-      : peers_(io, std::move(peers)), whereabouts_(whereabouts) {}
+      : peers_(io, std::move(peers)), whereabouts_(whereabouts), turns_(io, std::chrono::milliseconds(50)) {}
 
   // For a request without effects. Calls `make` for each try.
   asio::awaitable<Response> Query(Replicas::Partition partition, std::function<Request(const Term&)> make,
                                   Time deadline);
   // Appends `batch` once, if the reads of `write` hold. It may be empty. `began_at`: of the first run.
   asio::awaitable<Response> Store(Write write, Bytes batch, Producer& producer, Time began_at, Time deadline);
-  // Does the same with an idle producer, so that several can be under way.
+  // Does the same with an idle producer, so that several can be under way. A first conflict waits for its turn.
   asio::awaitable<Response> Commit(Write write, Bytes batch, Time began_at, Time deadline);
   asio::awaitable<Response> Administer(Order order, Time deadline);
 
-  void Close() { peers_.Close(); }
+  void Close() {
+    peers_.Close();
+    turns_.Close();
+  }
 
  private:
   struct Destination {
@@ -61,6 +65,7 @@ class Caller {
 
   Peers peers_;
   const Whereabouts& whereabouts_;
+  KeyTurns turns_;
   std::map<Replicas::Partition, std::vector<Producer>> idle_producers_;
 };
 

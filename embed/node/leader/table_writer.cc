@@ -9,19 +9,11 @@
 
 #include "embed/replicas/conversions.h"
 #include "log/record/record_batch.h"
-#include "slipstream/records.h"
 
 namespace slipstream::node {
 namespace {
 
 constexpr std::chrono::microseconds kCommitAgeMax = std::chrono::hours(24);
-
-Status ReadWrites(const Bytes& batch, Values& writes) {
-  RecordReader reader(batch, 0, {});
-  for (RecordReader::Record record; reader.Next(record);)
-    if (record.key) writes[std::string(*record.key)] = record.value;
-  return reader.error().empty() ? Status() : Failure(Code::kInvalidArgument, reader.error());
-}
 
 void SendBack(const std::vector<Commit>& commits, const Status& why) {
   for (const Commit& commit : commits) commit.respond(NotDone(why));

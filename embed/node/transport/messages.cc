@@ -7,6 +7,7 @@
 
 #include "controller/embedded/encoding.h"
 #include "embed/replicas/conversions.h"
+#include "slipstream/records.h"
 
 namespace slipstream {
 namespace node {
@@ -146,6 +147,13 @@ size_t SizeOf(const Values& values) {
   size_t bytes = 0;
   for (const auto& [key, value] : values) bytes += kEntryBytes + 2 * (key.size() + (value ? value->size() : 0));
   return bytes;
+}
+
+Status ReadWrites(const Bytes& batch, Values& writes) {
+  RecordReader reader(batch, 0, {});
+  for (RecordReader::Record record; reader.Next(record);)
+    if (record.key) writes[std::string(*record.key)] = record.value;
+  return reader.error().empty() ? Status() : Failure(Code::kInvalidArgument, reader.error());
 }
 
 std::string Encode(const Request& request) { return EncodeState(true, request); }  // as an element of a vector

@@ -126,6 +126,7 @@ inline Response Final(Status status) { return {.status = std::move(status)}; }
 
 std::string Describe(const Replicas::Partition& partition);  // "orders-0"
 size_t SizeOf(const Values& values);                         // an upper bound of their encoding
+Status ReadWrites(const Bytes& batch, Values& writes);
 
 std::string Encode(const Request& request);
 Bytes JoinRequests(const std::vector<std::string>& encoded);

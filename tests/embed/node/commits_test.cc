@@ -1,4 +1,7 @@
 // The leader's rules for commits, and the bytes between nodes.
+#include <boost/asio/co_spawn.hpp>
+
+#include "embed/node/calls/key_turns.h"
 #include "embed/node/leader/table_writer.h"
 #include "embed/replicas/conversions.h"
 #include "tests/embed/node/open_nodes.h"
@@ -110,6 +113,30 @@ TEST_F(LateCommits, ARequestThatArrivesAfterItsConflictIsNotAppended) {
   EXPECT_THAT(Send(8, 1, "1", "5").status, Works());
   EXPECT_EQ(Send(7, 1, "5", "6").outcome, Outcome::kNotDone);
   EXPECT_EQ(Get(0, "a"), "5");
+}
+
+TEST(KeyTurns, LosersOfAKeyRunOneAfterTheOtherAndLearnItsNewestValue) {
+  asio::io_context io;
+  KeyTurns turns(io, 1h);
+  std::vector<std::string> runs;
+  const auto lose = [&](uint64_t transaction, std::string key) -> asio::awaitable<void> {
+    const Write write{.reads = {{key, "read"}}, .transaction = transaction};
+    Values values = {{key, "lost"}};
+    co_await turns.Take(write, values, Time::max());
+    runs.push_back(std::format("{} {}", transaction, *values[key]));
+  };
+  for (const uint64_t transaction : {1, 2, 3}) asio::co_spawn(io, lose(transaction, "hot"), RethrowException{});
+  asio::co_spawn(io, lose(4, "other"), RethrowException{});
+  io.poll();
+  EXPECT_THAT(std::exchange(runs, {}), ::testing::UnorderedElementsAre("1 lost", "4 lost"));
+
+  turns.Pass(1, {{"hot", "written"}});
+  io.poll();
+  EXPECT_THAT(std::exchange(runs, {}), ::testing::ElementsAre("2 written"));
+
+  turns.Close();
+  io.run();
+  EXPECT_THAT(runs, ::testing::ElementsAre("3 written"));
 }
 
 TEST(NodeMessages, EachShortenedRequestIsRefused) {
