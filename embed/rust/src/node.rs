@@ -13,7 +13,9 @@ use crate::ffi::{self, Owned, c_text};
 use crate::node_events::Calls;
 use crate::states::ids_to_c;
 use crate::table::value_of;
-use crate::{Adopted, Adoption, Election, Error, NewTopic, Notice, Partition, Reader, Record, Result, View, sys};
+use crate::{
+    Adopted, Adoption, Election, Error, NewTopic, Notice, Partition, Reader, Record, Replicas, Result, View, sys,
+};
 
 /// PEM files. A new connection uses what they hold then.
 #[derive(Clone, Debug, Default)]
@@ -63,6 +65,8 @@ pub struct NodeOptions {
     pub call_timeout: Option<Duration>,
     /// Runs on the node's thread, and must neither wait nor panic. `None`: warnings and errors go to stderr.
     pub on_notice: Option<OnNotice>,
+    /// You serve Kafka's protocol from [`Node::replicas`], and take their events.
+    pub with_replicas: bool,
 }
 
 impl NodeOptions {
@@ -76,7 +80,8 @@ impl NodeOptions {
         });
         function(&sys::slipstream_node_options {
             flags: ffi::flag_if(self.on_rocksdb, sys::SLIPSTREAM_ON_ROCKSDB)
-                | ffi::flag_if(self.on_notice.is_some(), sys::SLIPSTREAM_WITH_NOTICES),
+                | ffi::flag_if(self.on_notice.is_some(), sys::SLIPSTREAM_WITH_NOTICES)
+                | ffi::flag_if(self.with_replicas, sys::SLIPSTREAM_WITH_REPLICAS),
             id: self.id,
             session_timeout_ms: self.session_timeout.map_or(0, ffi::millis),
             directory: text(self.directory.as_os_str().as_bytes())?,
@@ -121,6 +126,7 @@ pub struct Node {
     pub(crate) calls: Arc<Calls>,
     pub(crate) timeout: i32,
     view: View,
+    replicas: Option<Replicas>,
     poller: Option<JoinHandle<()>>,
 }
 
@@ -138,13 +144,27 @@ impl Node {
         let (served, address, on_notice) = (calls.clone(), handle.expose_provenance(), options.on_notice.clone());
         let poller =
             thread::spawn(move || served.serve(ptr::with_exposed_provenance_mut(address), on_notice.as_deref()));
-        Ok(Self {
+        let mut node = Self {
             handle,
             calls,
             timeout: options.call_timeout.map_or(0, |timeout| ffi::millis(timeout).max(1)),
             view: View::new(|view| call!(slipstream_node_view(handle, view))),
+            replicas: None,
             poller: Some(poller),
-        })
+        };
+        if options.with_replicas {
+            let mut replicas = ptr::null_mut();
+            call!(slipstream_node_replicas(handle, &mut replicas))?;
+            node.replicas = Some(Replicas::of_handle(replicas)?);
+        }
+        Ok(node)
+    }
+
+    /// For a server that appends and reads its clients' batches itself, as on a [`Member`](crate::Member) that has
+    /// `with_transactions` and `with_readable`. Append nothing there to a table that `update` changes.
+    /// `None`: the options lack `with_replicas`.
+    pub fn replicas(&self) -> Option<&Replicas> {
+        self.replicas.as_ref()
     }
 
     /// Copies the controller's state from `directory` into `etcd`. Call it while that node is stopped.
@@ -284,6 +304,7 @@ impl fmt::Debug for Node {
 impl Drop for Node {
     fn drop(&mut self) {
         let _ = self.close();
+        self.replicas = None; // while their handle exists
         // A waker may drop the last owner on the poller's own thread, which still uses the handle. That leaks it.
         if let Some(poller) = self.poller.take_if(|poller| poller.thread().id() != thread::current().id()) {
             let _ = poller.join();

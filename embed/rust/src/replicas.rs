@@ -70,8 +70,13 @@ impl Replicas {
         open: impl FnOnce(&sys::slipstream_replicas_options, &mut *mut sys::slipstream_replicas) -> Result<()>,
     ) -> Result<Self> {
         ffi::require_this_release();
-        let mut replicas = Self { handle: ptr::null_mut(), descriptor: -1, address: String::new() };
-        options.with_c(|options| open(options, &mut replicas.handle))?;
+        let mut handle = ptr::null_mut();
+        options.with_c(|options| open(options, &mut handle))?;
+        Self::of_handle(handle)
+    }
+
+    pub(crate) fn of_handle(handle: *mut sys::slipstream_replicas) -> Result<Self> {
+        let mut replicas = Self { handle, descriptor: -1, address: String::new() };
         let mut address = ptr::null();
         call!(slipstream_replicas_descriptor(replicas.handle, &mut replicas.descriptor))?;
         call!(slipstream_replicas_address(replicas.handle, &mut address))?;

@@ -67,3 +67,17 @@ fn appends_keep_the_order_of_the_calls_even_if_nobody_awaits_them() -> Result<()
         Ok(())
     })
 }
+
+#[test]
+fn a_server_hears_of_the_replicas_of_its_node() -> Result<()> {
+    let directory = Directory(std::env::temp_dir().join(format!("slipstream-rust-{}-replicas", std::process::id())));
+    let options = NodeOptions { directory: directory.0.clone(), listen: "127.0.0.1:0".into(), ..Default::default() };
+    assert!(Node::open(&options)?.replicas().is_none());
+
+    let node = Node::open(&NodeOptions { with_replicas: true, ..options })?;
+    node.create_log("events")?;
+    let replicas = node.replicas().unwrap();
+    while !matches!(replicas.poll(Some(Duration::from_secs(60)))?.unwrap().kind(), EventKind::Change(_)) {}
+    assert_eq!(replicas.close().unwrap_err().code, Code::InvalidArgument);
+    node.close()
+}
