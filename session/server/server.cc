@@ -10,6 +10,7 @@
 
 #include "log/base/debug_log.h"
 #include "log/base/status.h"
+#include "log/io/open_files.h"
 #include "session/own_sockets.h"
 #include "session/server/connection_table.h"
 #include "session/server/network_threads.h"
