@@ -103,7 +103,9 @@ TEST_F(NodeCalls, ARefusalCountsOnlyWithCurrentValues) {
   const auto body = [&](Node::Transaction& tx) {
     tx.Put("bought", "yes");
     const bool has_money = tx.Get("money").has_value();
-    if (++runs == 1) EXPECT_THAT(Increment(1, "money"), Works());
+    if (++runs == 1) {
+      EXPECT_THAT(Increment(1, "money"), Works());
+    }
     return has_money ? Node::Status() : poor;
   };
   EXPECT_THAT(node(3).Update(kTable, body), Works());
