@@ -55,7 +55,7 @@ part_asan() {
 # ThreadSanitizer for the C++ tests and simulators, mirror, backup, restore, and three brokers of join
 part_tsan() {
   scripts/build tsan cxx_tests slipstream
-  run_ctest tsan -C long -L '^cxx$' -E '_seeds$'  # a simulator has one thread, so the sample of its seeds will do
+  run_ctest tsan -C long -L '^cxx$'
   TSAN_OPTIONS=halt_on_error=1 run_ctest tsan -C long -R '^(copy_threads|mirror_on_threads)$'
   setup kafka
   install_kafka 4.4.0
