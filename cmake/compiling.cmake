@@ -11,7 +11,8 @@ if(CCACHE AND PROJECT_IS_TOP_LEVEL)
     # Saves a run of the preprocessor. It also makes comments count: g++ recognizes a precompiled `#pragma once` header by its bytes.
     CCACHE_DEPEND=1)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # clang's precompiled headers hold absolute paths, so they cannot serve another clone
-    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR})
+    # ccache guesses the compiler by its name. With a wrapper called c++, a header's new date would outdate everything.
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_COMPILERTYPE=gcc CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR})
   endif()
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
 endif()

@@ -257,7 +257,7 @@ foreach(list ${lists})
 endforeach()
 
 # tests/embed is a project of its own, which uses an installed Slipstream.
-set(embed_test FOLDER embed LABELS all TIMEOUT 900 NEEDS slipstream COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR})
-slipstream_add_test(embed 60 ${embed_test} installed)
-slipstream_add_test(embed_rest 60 ${embed_test} rest)
+set(embed_test FOLDER embed TIMEOUT 900 NEEDS slipstream COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR})
+slipstream_add_test(embed 60 ${embed_test} installed LABELS all)
+slipstream_add_test(embed_rest 60 ${embed_test} rest LABELS long)
 slipstream_keep_apart(embed embed_rest)

@@ -30,7 +30,7 @@ jobs:
         run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0  # scripts/tidy examines the files of the last day's commits
+          fetch-depth: 0  # scripts/tidy examines the files of the latest commits
       - uses: actions/setup-go@v7  # the client suites need a newer Go than Debian 12 has
         with:
           go-version: "1.27"

@@ -2,7 +2,7 @@
 #
 # Starting a broker takes about 10 CPU seconds. So scripts/test --all runs only a sample of most tables, and
 # scripts/test --long tables runs them whole. A sample has the main path and the cases that guard against lost or forked data.
-# A table of the tools may have no sample here if the command has another one, and its own tests on `lead`.
+# A table has no sample if its command has another one here or in test_quick, and tests of its own on `lead`.
 file(GLOB modules_left CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
 list(TRANSFORM modules_left REPLACE "\\.py$" "")
 
@@ -47,8 +47,7 @@ slipstream_kafka_test(clients long 4.4.0 60 SAMPLE 15
 slipstream_kafka_test(go_broker long 4.4.0 130 SAMPLE 30
   test_go_broker.GoBrokerTest.test_all_are_killed_and_the_first_returns_empty
   test_go_broker.UpgradeTest.test_directories_with_a_cluster_json_are_upgraded)
-slipstream_kafka_test(go_broker_etcd long 4.4.0 150 SAMPLE 40
-  test_go_broker_etcd.EtcdTest.test_nothing_is_lost_when_leaders_die_with_the_controller)
+slipstream_kafka_test(go_broker_etcd long 4.4.0 150)
 slipstream_keep_apart(kafka_cluster kafka_cluster_sample kafka_cluster_clients)
 
 # All six services.
@@ -56,20 +55,13 @@ slipstream_kafka_test(run_loop all 4.4.0 40)
 
 # follow, consume and produce.
 slipstream_kafka_test(copies long 4.4.0 300
-  MODULES test_compaction test_consume test_gap test_lead test_quota test_trouble test_write_modes
-  SAMPLE 65
-  test_compaction
-  test_consume.ConsumeTest.test_prints_what_the_console_consumer_prints
-  test_gap.GapTest
-  test_lead.LeadTest.test_java_consumer_reads_the_same)
+  MODULES test_compaction test_consume test_gap test_lead test_quota test_trouble test_write_modes)
 slipstream_kafka_test(elections long 4.4.0 300
   MODULES test_leader_changes test_log_dir_moves
   SAMPLE 85
   test_leader_changes.LeaderChangesTest.test_unclean_election_to_a_log_that_grew_longer
   test_log_dir_moves.LogDirMovesTest.test_killed_at_random_moments_of_its_moves)
-slipstream_kafka_test(bad_input long 4.4.0 60 SAMPLE 25
-  test_bad_input.BadInputTest.test_directory_of_somebody_else_stays_as_it_is
-  test_bad_input.BadInputTest.test_stream_cut_or_garbled_midway)
+slipstream_kafka_test(bad_input long 4.4.0 60)
 slipstream_kafka_test(produce long 4.4.0 70 SAMPLE 35
   test_produce.ProduceTest.test_keys_headers_and_nulls
   test_produce.ProduceTest.test_transactions_are_seen_whole_or_not_at_all)
@@ -86,26 +78,21 @@ slipstream_kafka_test(join long 4.4.0 320 SAMPLE 80
   test_join.JoinTest.test_takes_the_place_of_a_kafka_broker_and_gives_it_back
   test_join.LostLogDirTest.test_other_replica_stopped_before)
 slipstream_keep_apart(kafka_join kafka_join_sample)
-slipstream_kafka_test(judges all 4.4.0 70)
+slipstream_kafka_test(judges long 4.4.0 70)
 slipstream_keep_apart(kafka_judges)
 slipstream_kafka_test(join_consumers long 4.4.0 70)
-slipstream_kafka_test(join_mishaps all 4.4.0 50 MODULES test_join_mishaps.MishapsTest)
+slipstream_kafka_test(join_mishaps long 4.4.0 50 MODULES test_join_mishaps.MishapsTest)
 slipstream_kafka_test(join_lost_coordinator long 4.4.0 100 MODULES test_join_mishaps.LostCoordinatorTest)
 slipstream_kafka_test(join_full_disks long 4.4.0 300 MODULES test_join_mishaps.FullDisksTest)
 set_tests_properties(kafka_join_full_disks PROPERTIES RESOURCE_LOCK disk)
 list(REMOVE_ITEM modules_left test_join_mishaps)
-slipstream_kafka_test(same_responses long 4.4.0 300 SAMPLE 60
-  test_same_responses.SameResponsesTest.test_a_member)
+slipstream_kafka_test(same_responses long 4.4.0 300)
 slipstream_kafka_test(older_same_responses long 4.1.0 300 MODULES test_same_responses)
 slipstream_kafka_test(join_limits long 4.4.0 60)
-slipstream_kafka_test(join_rules long 4.4.0 70 SAMPLE 20
-  test_join_rules.JoinRulesTest.test_records_are_checked_and_stored_alike)
-slipstream_kafka_test(topic_settings long 4.4.0 60 SAMPLE 30
-  test_topic_settings.TopicSettingsTest.test_join_keeps_what_kafka_keeps)
+slipstream_kafka_test(join_rules long 4.4.0 70)
+slipstream_kafka_test(topic_settings long 4.4.0 60)
 slipstream_kafka_test(like_kafka long 4.4.0 280
-  MODULES test_like_kafka.MembershipTest test_like_kafka.MissingDiskTest test_like_kafka.ControllerTest
-  SAMPLE 50
-  test_like_kafka.MembershipTest.test_a_replaced_broker_wakes_up)
+  MODULES test_like_kafka.MembershipTest test_like_kafka.MissingDiskTest test_like_kafka.ControllerTest)
 slipstream_kafka_test(like_kafka_disks long 4.4.0 150 MODULES test_like_kafka.FailingDiskTest)
 set_tests_properties(kafka_like_kafka_disks PROPERTIES RESOURCE_LOCK disk)
 list(REMOVE_ITEM modules_left test_like_kafka)
@@ -130,20 +117,15 @@ slipstream_kafka_test(link long 4.4.0 260
   test_link.LinkTest.test_failback_leaves_records_alone_that_the_source_lacks)
 slipstream_keep_apart(kafka_link kafka_link_sample)
 slipstream_kafka_test(link_topics long 4.4.0 190
-  MODULES test_link_topics test_link_failback test_link_guides test_link_placement test_link_targets
-  SAMPLE 70
-  test_link_departure.DepartureTest
-  test_link_topics.PromoteByTopicTest.test_promote_refuses_what_the_audit_does_not_prove)
+  MODULES test_link_topics test_link_failback test_link_guides test_link_placement test_link_targets)
 slipstream_kafka_test(link_departure long 4.4.0 450)
-slipstream_kafka_test(link_producers all 4.4.0 70)
+slipstream_kafka_test(link_producers long 4.4.0 70)
 slipstream_kafka_test(link_far long 4.4.0 60)
 slipstream_kafka_test(link_first_mistakes long 4.4.0 60)
 slipstream_kafka_test(controller_model long 4.1.0 30)
 
 # backup and restore.
-slipstream_kafka_test(backup long 4.4.0 120 SAMPLE 40
-  test_backup.BackupTest.test_the_backup_was_identical_to_the_source
-  test_backup.BackupTest.test_the_last_moment_has_all_that_a_running_producer_wrote)
+slipstream_kafka_test(backup long 4.4.0 120)
 slipstream_kafka_test(backup_troubles long 4.4.0 100)
 slipstream_kafka_test(backup_damage long 4.4.0 60)
 slipstream_kafka_test(backup_rights long 4.4.0 25)
@@ -159,8 +141,7 @@ slipstream_kafka_test(killed_brokers long 4.4.0 60)
 slipstream_keep_apart(kafka_killed_brokers)
 
 # Tiered storage. The test jar of Kafka 4.4 lacks LocalTieredStorage.
-slipstream_kafka_test(tiered_source long 4.1.0 100 SAMPLE 45
-  test_tiered_source.TieredSourceTest.test_a_failing_store_is_tried_again)
+slipstream_kafka_test(tiered_source long 4.1.0 100)
 slipstream_kafka_test(tiered long 4.1.0 100 SAMPLE 50
   test_tiered.TieredTest.test_a_new_replica_goes_on_behind_remote_storage)
 slipstream_kafka_test(join_tiered long 4.1.0 80)
@@ -168,8 +149,7 @@ slipstream_kafka_test(join_tiered long 4.1.0 80)
 # Authentication and permissions.
 slipstream_kafka_test(logins long 4.4.0 150 SAMPLE 30
   test_logins.LoginsTest.test_every_command_logs_in)
-slipstream_kafka_test(join_security long 4.4.0 70 SAMPLE 25
-  test_join_security.JoinWithAclsTest)
+slipstream_kafka_test(join_security long 4.4.0 70)
 slipstream_kafka_test(msk_login long 4.4.0 60 SAMPLE 20
   test_msk_login.MskLoginTest.test_both_forms_are_those_of_aws)
 slipstream_kafka_test(doctor long 4.4.0 60 SAMPLE 15

@@ -11,7 +11,7 @@ function(slipstream_add_suite suite size seconds)  # size is all or long; furthe
   slipstream_keep_apart(${name})
 endfunction()
 
-slipstream_add_suite(franz-go all 60)
+slipstream_add_suite(franz-go long 60)
 # Their tests have deadlines of a few seconds, which a busy machine misses. So a test fails only if it fails three times. scripts/test
 # names those that passed only when tried again.
 slipstream_add_suite(kafka-go long 240 --tries 3)

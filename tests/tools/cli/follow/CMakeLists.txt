@@ -1,2 +1,2 @@
 # `follow` with embedded leaders. tests/system/situations has what it does when its source is in trouble.
-slipstream_python_test(follow 20 LABELS all)
+slipstream_python_table(follow 60)
