@@ -13,7 +13,7 @@ from bench.compare.far import RATE_CASES
 from bench.compare.follow import KAFKA, LOOP
 from bench.compare.mirror import LINK, MIRROR, REPLICATION, TOPICS
 from bench.compare.mirror_lag import turns
-from bench.compare.replication import embedders, floor, java
+from bench.compare.replication import embedders, floor, java, synced
 from bench.compare.replication.curve import MB_PER_SECOND
 from bench.compare.replication.fetchers import FETCHERS
 from bench.compare.replication.results import LONGEST, P99, P99_RANGE, STALLED
@@ -38,6 +38,7 @@ RUNS = {
     "crashes": Run("crashes --rounds 3", "--rounds 1"),
     "embedders": Run("replication --only c-broker --only go-broker", "--scale 0.01 --rounds 1"),
     "clients": Run("replication --only java --who lead --who library --who kafka --kafka-warm-up 45", "--scale 0.01 --rounds 1"),
+    "synced": Run("replication --only synced --kafka-warm-up 45", "--scale 0.01 --rounds 1"),
     "floor": Run("replication --only floor --who bare --who lead", "--scale 0.01 --rounds 1"),
     # The first warm-up is short because `sustained` has one of its own, and itself warms Kafka up for the curve.
     "replication": Run("replication --only sustained --only curve --who lead --who kafka --kafka-warm-up 45", "--scale 0.01 --rounds 1"),
@@ -125,7 +126,7 @@ def beside_dragonboat(results: Results) -> str:
         return [shape, *(f"{rate:,.0f}" for rate in rates), f"{rates[0] / rates[1]:.1f}", ours[1], theirs[1], ours[2], theirs[2]]
 
     caption = (f"each figure covers {replicas.WINDOW_SECONDS} seconds, or {replicas.WINDOW_SECONDS * replicas.PAYLOAD_BYTES_PER_SECOND / 1e6:.0f} MB "
-               "of writes if that is sooner; median of 3.")
+               f"of writes if that is sooner; median of {appends.CASE.rounds} runs in turns.")
     return section("appends", caption, ["load", "writes/s", "dragonboat", "ratio", "p99, µs", "dragonboat", "CPU for a write, µs", "dragonboat"],
                    [row(shape) for shape in appends.CASE.shapes])
 
@@ -139,7 +140,7 @@ def languages(results: Results) -> str:
     labels = {"library": "C++", appends.IN_C: "C", appends.IN_RUST: "Rust", appends.IN_GO: "Go", appends.DRAGONBOAT: "dragonboat",
               appends.GO_GOROUTINES: "Go, goroutines", appends.DRAGONBOAT_GOROUTINES: "dragonboat, goroutines"}
     rows = [[shape, *(f"{float(results.cells([replicas.RATE], shape, who)[0]):,.0f}" for who in labels)] for shape in appends.LANGUAGES.shapes]
-    return section("languages", "writes/s in the same windows; median of 3.", ["load", *labels.values()], rows)
+    return section("languages", f"writes/s in the same windows; median of {appends.LANGUAGES.rounds}.", ["load", *labels.values()], rows)
 
 
 def beside_lead(results: Results) -> str:
@@ -164,6 +165,13 @@ def clients(results: Results) -> str:
     share = float(results.cells([java.CORES_SHARE], java.SHAPE, "kafka")[0])
     warning = " So they are short of CPU time, and may do better on a larger machine." if share > java.CORES_SHARE_MAX else ""
     return f"{text}\n\nKafka's brokers use {share:.0f} % of the cores.{warning}"
+
+
+def synced_rates(results: Results) -> str:
+    rows = [[shape, brokers(results, shape, who), *results.cells(["MB/s", "CPU %", "CPU us/batch", "JIT %"], shape, who)]
+            for shape in synced.CASE.shapes for who in LOADED_BROKERS]
+    caption = f"{synced.PARTITIONS} partitions, four producers. Each rate covers {synced.SECONDS} seconds; median of {synced.CASE.rounds} runs in turns."
+    return section("synced", caption, ["load", "brokers", "MB/s", "% CPU", "CPU for a batch, µs", "JIT %"], rows, text_columns=2)
 
 
 def beside_bare(results: Results) -> str:
@@ -311,6 +319,7 @@ SECTIONS = {
     "crashes": Section("crashes", pauses_after_crashes),
     "embedders": Section("embedders", beside_lead),
     "clients": Section("clients", clients),
+    "synced": Section("synced", synced_rates),
     "floor": Section("floor", beside_bare),
     "sustained": Section("replication", sustained),
     "curve": Section("replication", curve),

@@ -125,7 +125,7 @@ absl::Status Producer::Engine::CheckSize(size_t bytes) const {
 static size_t GrownBatchBytes(const ProducerConfig& config) {
   if (!config.idempotent() || config.grown_batch_size <= 0) return 0;
   return static_cast<size_t>(
-      std::min<int64_t>({config.grown_batch_size, config.max_request_size / 2, config.buffer_memory / 16}));
+      std::min<int64_t>({config.grown_batch_size, config.max_request_size / 32 * 31, config.buffer_memory / 16}));
 }
 
 absl::Status Producer::Engine::Accept(ProducerRecord& record, SendCallback& callback) {

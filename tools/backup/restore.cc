@@ -32,10 +32,11 @@ absl::Status CopyRestorePoint(RestorePointReader& reader, RestoredLogs* logs, co
   for (;;) {
     SLIP_ASSIGN_OR_RETURN(const std::optional<RestorePointReader::Batches> next, reader.Next());
     if (!next) return absl::OkStatus();
-    const absl::StatusOr<ByteSpan> fresh = logs == nullptr ? next->bytes : logs->Append(*next);
+    const absl::StatusOr<ByteSpan> fresh = logs == nullptr ? next->bytes : logs->Gather(*next);
     const absl::Status taken =
         fresh.ok() ? CheckAndCount(*fresh, /*checks_crcs=*/logs == nullptr, result) : fresh.status();
     if (!taken.ok()) return Annotate(taken, next->partition->ToString());
+    if (logs != nullptr) SLIP_RETURN_IF_ERROR(logs->KeepWriting());
     if (options.on_progress) options.on_progress(result.bytes, result.kept_bytes);
   }
 }

@@ -2,8 +2,9 @@
 
 Each write is one call, and its acknowledgement starts the next one. The library waits for all three in-sync replicas, and Raft for two.
 "durable" has the logs in --dir, and a replica syncs a write before it counts. "memory" has them in /dev/shm, and takes up to 5 GB there.
-The library has flush.messages=1 for "durable", and flush.messages=none for "memory". Each round of dragonboat runs on Pebble and on Tan,
-and the faster one counts.
+The library has flush.messages=1 for "durable", and flush.messages=none for "memory". Dragonboat runs on Pebble and on Tan,
+and the faster one counts in each round. A store that had less than two thirds of the other's rate sits out the row's later rounds.
+Tan reserves 64 MiB for each replica of a shard, so it runs only with up to 16 shards.
 
 "library" is C++. --languages adds leaders in C, Rust and Go, and takes the rows with a star. "goroutines" have a goroutine for each write
 in flight, which waits for its result. The others' calls return at once.
@@ -41,6 +42,8 @@ WORK = {"1": (128, 1, 1), "64": (128, 64, 1), "1024": (128, 1024, 1),
         "16k": (16384, 64, 1)}
 LOADS = {f"{mode}-{name}": Load(mode == "durable", *work) for mode in ("durable", "memory") for name, work in WORK.items()}
 LOADS["durable-1024x16-far"] = Load(True, *WORK["1024x16"], round_trip_ms=1)
+TAN_SHARDS_MAX = 16
+CLOSE_TO_BEST = 2 / 3
 IN_EACH_LANGUAGE = ("durable-64", "durable-1024x256", "memory-1024")
 
 
@@ -63,19 +66,29 @@ def variants_of(who: str, directory: pathlib.Path, beside: pathlib.Path | None) 
     return [Programs(leaders[who](output) if who in leaders else replica, replica, variables)]
 
 
-def best_round(trial: Trial, variants: Sequence[Programs], load: Load) -> Figures:
-    return max((measure_round(trial, programs, load) for programs in variants), key=lambda figures: figures[RATE])
+class Contender:
+    """The variants of one contender in one row."""
+
+    def __init__(self, trial: Trial, variants: Sequence[Programs], load: Load) -> None:
+        self._trial, self._load = trial, load
+        self._variants = [each for each in variants if each.variables.get("STORE") != "tan" or load.partitions <= TAN_SHARDS_MAX]
+
+    def best_round(self) -> Figures:
+        rounds = [measure_round(self._trial, programs, self._load) for programs in self._variants]
+        best = max(rounds, key=lambda figures: figures[RATE])
+        self._variants = [each for each, figures in zip(self._variants, rounds, strict=True) if figures[RATE] >= CLOSE_TO_BEST * best[RATE]]
+        return best
 
 
 def run(trial: Trial, cluster: Cluster, beside: pathlib.Path | None = None) -> None:
     contenders = {who: variants_of(who, trial.directory, beside) for who in trial.who}
     for load in LOADS.values():
-        rounds = {who: functools.partial(best_round, trial, variants, load) for who, variants in contenders.items()}
+        rounds = {who: Contender(trial, variants, load).best_round for who, variants in contenders.items()}
         trial.measure_in_turns(cluster, shape_of(load), rounds)
 
 
 CASE = Case("appends", "three replicas, one call for each write", run, [shape_of(load) for load in LOADS.values()], COLUMNS,
-            contenders=(LIBRARY, OTHER_LIBRARY, DRAGONBOAT), own_cluster=lambda *_: contextlib.nullcontext(NoCluster()))
+            rounds=5, contenders=(LIBRARY, OTHER_LIBRARY, DRAGONBOAT), own_cluster=lambda *_: contextlib.nullcontext(NoCluster()))
 LANGUAGES = dataclasses.replace(CASE, name="languages", title="three replicas, with the leader in each language",
                                 shapes=[shape_of(LOADS[name]) for name in IN_EACH_LANGUAGE],
                                 contenders=(LIBRARY, IN_C, IN_RUST, IN_GO, DRAGONBOAT, GO_GOROUTINES, DRAGONBOAT_GOROUTINES))

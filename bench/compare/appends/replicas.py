@@ -112,7 +112,7 @@ def keep_writing(leader: Replica, load: Load, seconds: float) -> None:
 
 
 def wait_for_journals(directory: pathlib.Path, replicas: int, begin_seconds: float) -> None:
-    """A broker makes its journal once, after many syncs, and is slow meanwhile. A peer never begins one."""
+    """A broker makes its journal once, after many syncs, and is slow meanwhile. Under some loads it never begins one."""
     def count(pattern: str) -> int:
         return len(list(directory.glob(f"**/slipstream-journal/{pattern}")))
 
@@ -160,7 +160,7 @@ def measure_round(trial: Trial, programs: Programs, load: Load) -> Figures:
         first_writes = 3 * max(load.in_flight, load.partitions)  # a log's first write creates files
         wait_until(lambda: all(replica.count() > first_writes for replica in replicas), "the first writes on each replica", step=0.02)
         keep_writing(leader, load, trial.seconds(WARM_UP_SECONDS))
-        if load.is_durable:
+        if load.is_durable and "STORE" not in programs.variables:
             wait_for_journals(directory, len(replicas), trial.seconds(JOURNAL_BEGIN_SECONDS))
         figures = time_window(replicas, load, trial.seconds(WINDOW_SECONDS))
         if load.is_durable and can_count_fsyncs(trial.directory):

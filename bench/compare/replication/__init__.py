@@ -7,9 +7,11 @@ At a fixed rate, a delay lasts from when a record was due until its confirmation
 each record that it holds up. CPU time is that of all brokers unless one is named, and 100 % is one core. It leaves out the compilers of
 JVMs. "JIT %" shows them: above 20, Kafka was not warm.
 
-No broker syncs a batch before it acknowledges it: `lead` and the library have flush.messages=none, which is Kafka's default. Otherwise
-`lead` has default settings. The case serving also has lead-1 and lead-8, with num.network.threads=1 and 8. Its "ceiling" is a calculation,
-not a measured rate: the MB for each CPU-second of the leader's busiest thread. "pwrite" is the same for a thread that only writes the batches.
+Only in the case synced do brokers sync a batch before they acknowledge it. Elsewhere `lead` and the library have flush.messages=none, which
+is Kafka's default. Otherwise `lead` has default settings.
+
+The case serving also has lead-1 and lead-8, with num.network.threads=1 and 8. Its "ceiling" is a calculation, not a measured rate:
+the MB for each CPU-second of the leader's busiest thread. "pwrite" is the same for a thread that only writes the batches.
 """
 
 import argparse
@@ -19,13 +21,13 @@ import sys
 from collections.abc import Sequence
 
 from bench.compare.comparison import build, build_program, describe_program, report
-from bench.compare.replication import cpu, curve, disturbed, embedders, floor, follower, java, memory, rf3, serving, sustained
+from bench.compare.replication import cpu, curve, disturbed, embedders, floor, follower, java, memory, rf3, serving, sustained, synced
 from bench.compare.replication.results import Results, Row, shown
 from bench.compare.replication.testbed import Job, add_testbed_arguments, positive, run_jobs
 from bench.compare.replication.trial import BARE, KINDS, LEAD, LIBRARY, LIBRARY_IN_C, OTHER_LEAD, VARIANTS, Case
 from tests.support.program_runs import program
 
-CASES = {module.CASE.name: module.CASE for module in (serving, rf3, sustained, floor, curve, cpu, disturbed, java, follower, memory)}
+CASES = {module.CASE.name: module.CASE for module in (serving, rf3, sustained, synced, floor, curve, cpu, disturbed, java, follower, memory)}
 CASES |= {case.name: case for case in (embedders.IN_C, embedders.IN_GO)}
 
 

@@ -59,7 +59,7 @@ def positive(kind: Callable[[str], float]) -> Callable[[str], float]:
 
 
 def add_testbed_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--rounds", type=positive(int), help="each figure is the median of this many (default: 3, and 5 beside the bare brokers)")
+    parser.add_argument("--rounds", type=positive(int), help="each figure is the median of this many (default: 3 or 5, by the case)")
     parser.add_argument("--scale", type=positive(float), default=1,
                         help="multiplies times, bytes, and numbers of partitions from 100 on; 0.01 only shows that it runs (default: 1)")
     parser.add_argument("--kafka-warm-up", type=positive(float), default=120, metavar="SECONDS",

@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
+#include <exception>
 #include <optional>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "log/base/machine_limits.h"
 #include "log/base/status.h"
 #include "log/dir/directory_lock.h"
+#include "log/io/direct_appender.h"
 #include "log/io/io_ring.h"
 #include "log/segment/batch_header_reader.h"
 #include "tools/backup/read/log_dir_facts.h"
@@ -22,9 +24,9 @@
 namespace slipstream {
 namespace {
 
-// A write of its own costs more than copying fewer bytes than this. Larger ones go past the page cache.
-constexpr size_t kOwnWriteBytesMin = 256 << 10;
-constexpr uint64_t kGatheredBytesMax = 32 << 20;
+// A disk reaches its rate only with large writes, or with several at a time. As much again is being written meanwhile.
+constexpr uint64_t kGatheredBytesMax = 16 << 20;
+constexpr int kWritesAtOnceMax = 8;
 // After a crash the next run checks the segments since the last checkpoint.
 constexpr uint64_t kBytesPerCheckpoint = 1 << 30;
 
@@ -33,6 +35,14 @@ LogDirectoryConfig ConfigOfRestored(const std::filesystem::path& log_dir) {
   config.log.file_delete_delay = {};
   config.log.producer_id_expiration = std::chrono::years(1000);  // ResumesAt needs all producers
   return config;
+}
+
+// Moves the bytes to an address from which the disk takes them in one write, and returns them.
+ByteSpan ShiftFor(FilePosition at, std::string& bytes) {
+  bytes.reserve(bytes.size() + kDirectAlignmentMax);
+  const size_t shift = (CongruentShift(at) - reinterpret_cast<uintptr_t>(bytes.data())) % kDirectAlignmentMax;
+  bytes.insert(0, shift, '\0');
+  return AsBytes(bytes).subspan(shift);
 }
 
 }  // namespace
@@ -94,7 +104,7 @@ Offset RestoredLogs::ResumesAt(const TopicPartition& partition) const {
   return {std::min(restored.kept_end, plan_.partitions.at(partition).mark.end).value - 1};
 }
 
-absl::StatusOr<ByteSpan> RestoredLogs::Append(const RestorePointReader::Batches& batches) {
+absl::StatusOr<ByteSpan> RestoredLogs::Gather(const RestorePointReader::Batches& batches) {
   Log& restored = logs_.at(*batches.partition);
   if (batches.lost) SLIP_RETURN_IF_ERROR(unfinished_.SetHole(*batches.partition, true));
   if (batches.lost && *batches.lost < restored.kept_end)
@@ -105,16 +115,16 @@ absl::StatusOr<ByteSpan> RestoredLogs::Append(const RestorePointReader::Batches&
   ByteSpan bytes = batches.bytes;
   for (BatchWalker walker(bytes); walker.Next() && walker.batch().base_offset() < restored.kept_end;)
     bytes = batches.bytes.subspan(walker.valid_bytes());
-  if (bytes.size() >= kOwnWriteBytesMin) {
-    SLIP_RETURN_IF_ERROR(WriteGathered(restored));
-    SLIP_RETURN_IF_ERROR(Write(*restored.log, bytes));
-    return bytes;
-  }
-  restored.gathered.insert(restored.gathered.end(), bytes.begin(), bytes.end());
+  restored.gathered.append(AsText(bytes).data(), bytes.size());
   gathered_bytes_ += bytes.size();
-  if (gathered_bytes_ >= static_cast<uint64_t>(FitToMemory(kGatheredBytesMax)))
-    SLIP_RETURN_IF_ERROR(WriteAllGathered());
   return bytes;
+}
+
+absl::Status RestoredLogs::KeepWriting() {
+  if (gathered_bytes_ >= static_cast<uint64_t>(FitToMemory(kGatheredBytesMax))) SLIP_RETURN_IF_ERROR(StartWrites());
+  context_.restart();
+  context_.poll();
+  return written_;
 }
 
 absl::Status RestoredLogs::CheckKeptEnd(Log& restored, ByteSpan batches) {
@@ -138,46 +148,59 @@ absl::Status RestoredLogs::CheckKeptEnd(Log& restored, ByteSpan batches) {
   return absl::OkStatus();
 }
 
-absl::Status RestoredLogs::WriteGathered(Log& log) {
-  const std::vector<std::byte> batches = std::exchange(log.gathered, {});
-  gathered_bytes_ -= batches.size();
-  return batches.empty() ? absl::OkStatus() : Write(*log.log, batches);
+asio::awaitable<absl::Status> RestoredLogs::Write(PartitionLog& log, std::string batches) {
+  const Offset first =
+      std::min(RecordBatchView(AsBytes(batches)).base_offset(), plan_.partitions.at(log.partition()).mark.start);
+  if (log.size_bytes() == 0 && first != log.log_end_offset())
+    SLIP_CO_RETURN_IF_ERROR(log.TruncateFullyAndStartAt(first));
+  if (batches.size() < kUncachedBytesMin)
+    co_return co_await log.AppendAsFollower(*queue_, AsBytes(batches), WriteHint::kCached);
+  co_return co_await log.AppendAsFollower(*queue_, ShiftFor(log.append_position(), batches), WriteHint::kBulk);
 }
 
-absl::Status RestoredLogs::WriteAllGathered() {
-  for (auto& [name, log] : logs_) SLIP_RETURN_IF_ERROR(WriteGathered(log));
+void RestoredLogs::AwaitWrites(int left_max) {
+  const WaitTimer writing(WaitClockOf(WaitCause::kDisk));
+  for (; writes_under_way_ > left_max; context_.run_one()) context_.restart();
+}
+
+absl::Status RestoredLogs::StartWrites() {
+  AwaitWrites(0);  // a log takes one append at a time
+  SLIP_RETURN_IF_ERROR(written_);
+  if (bytes_since_checkpoint_ >= kBytesPerCheckpoint) {
+    bytes_since_checkpoint_ = 0;
+    std::vector<LogOffsets> offsets;
+    for (const auto& [name, each] : logs_) offsets.push_back(OffsetsOf(*each.log));
+    SLIP_RETURN_IF_ERROR(directory_->WriteCheckpoints(offsets));
+  }
+
+  bytes_since_checkpoint_ += std::exchange(gathered_bytes_, 0);
+  for (auto& [name, restored] : logs_) {
+    if (restored.gathered.empty()) continue;
+    AwaitWrites(kWritesAtOnceMax - 1);
+    ++writes_under_way_;
+    asio::co_spawn(context_, Write(*restored.log, std::exchange(restored.gathered, {})),
+                   [this, log = restored.log](const std::exception_ptr& thrown, const absl::Status& status) {
+                     --writes_under_way_;
+                     if (thrown) std::rethrow_exception(thrown);
+                     if (!status.ok()) written_.Update(Annotate(status, log->partition().ToString()));
+                   });
+  }
   return absl::OkStatus();
 }
 
-absl::Status RestoredLogs::Write(PartitionLog& log, ByteSpan batches) {
-  const WaitTimer writing(WaitClockOf(WaitCause::kDisk));
-  const Offset first =
-      std::min(RecordBatchView(batches).base_offset(), plan_.partitions.at(log.partition()).mark.start);
-  if (log.size_bytes() == 0 && first != log.log_end_offset()) SLIP_RETURN_IF_ERROR(log.TruncateFullyAndStartAt(first));
-  const WriteHint hint = batches.size() >= kOwnWriteBytesMin ? WriteHint::kBulk : WriteHint::kCached;
-  std::optional<absl::Status> appended;
-  asio::co_spawn(context_, log.AppendAsFollower(*queue_, batches, hint),
-                 [&](const std::exception_ptr& thrown, const absl::Status& status) {
-                   if (thrown) std::rethrow_exception(thrown);
-                   appended = status;
-                 });
-  context_.restart();
-  while (!appended) context_.run_one();
-  bytes_since_checkpoint_ += batches.size();
-  if (!appended->ok() || bytes_since_checkpoint_ < kBytesPerCheckpoint) return *appended;
-  bytes_since_checkpoint_ = 0;
-  std::vector<LogOffsets> offsets;
-  for (const auto& [name, each] : logs_) offsets.push_back(OffsetsOf(*each.log));
-  return directory_->WriteCheckpoints(offsets);
+absl::Status RestoredLogs::WriteAll() {
+  SLIP_RETURN_IF_ERROR(StartWrites());
+  AwaitWrites(0);
+  return written_;
 }
 
 void RestoredLogs::BreakOff() {
-  WriteAllGathered().IgnoreError();
+  WriteAll().IgnoreError();
   directory_->Close().IgnoreError();
 }
 
 absl::StatusOr<AuditReport> RestoredLogs::Finish(OffsetsByGroup groups, const std::map<TopicPartition, Offset>& ends) {
-  SLIP_RETURN_IF_ERROR(WriteAllGathered());
+  SLIP_RETURN_IF_ERROR(WriteAll());
   std::map<TopicPartition, ExpectedLog> expected;
   for (const auto& [name, restored] : logs_) {
     PartitionLog& log = *restored.log;

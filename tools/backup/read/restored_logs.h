@@ -8,9 +8,10 @@
 #include <filesystem>
 #include <map>
 #include <memory>
-#include <vector>
+#include <string>
 
 #include "audit/audit_report.h"
+#include "log/base/asio.h"
 #include "log/dir/log_directory.h"
 #include "tools/backup/read/restore_point_reader.h"
 #include "tools/backup/unfinished_restore.h"
@@ -29,8 +30,10 @@ class RestoredLogs {
   // Returns where a RestorePointReader must begin.
   Offset ResumesAt(const TopicPartition& partition) const;
 
-  // Appends the batches that the log lacks, and returns them.
-  absl::StatusOr<ByteSpan> Append(const RestorePointReader::Batches& batches);
+  // Gathers the batches that the log lacks, and returns them. Call KeepWriting afterwards.
+  absl::StatusOr<ByteSpan> Gather(const RestorePointReader::Batches& batches);
+  // Starts to write once enough is gathered. Returns the error of an earlier write.
+  absl::Status KeepWriting();
   // Makes everything durable, as after a clean stop, and audits the files. Marks the restore as finished only if the
   // audit holds; else the next run begins the failed partitions again. `ends`: of the batches in the restore point.
   absl::StatusOr<AuditReport> Finish(OffsetsByGroup groups, const std::map<TopicPartition, Offset>& ends);
@@ -40,8 +43,8 @@ class RestoredLogs {
  private:
   struct Log {
     PartitionLog* log = nullptr;
-    Offset kept_end{0};                    // of the batches of earlier runs
-    std::vector<std::byte> gathered = {};  // small ranges, for one write
+    Offset kept_end{0};         // of the batches of earlier runs
+    std::string gathered = {};  // for one write; a vector would grow byte by byte at -O1
     bool is_kept_end_checked = false;
   };
 
@@ -50,9 +53,10 @@ class RestoredLogs {
   absl::Status OpenLogs();
   // Compares the last batch of earlier runs with the backup's, if that is among `batches`.
   absl::Status CheckKeptEnd(Log& restored, ByteSpan batches);
-  absl::Status Write(PartitionLog& log, ByteSpan batches);
-  absl::Status WriteGathered(Log& log);
-  absl::Status WriteAllGathered();
+  asio::awaitable<absl::Status> Write(PartitionLog& log, std::string batches);
+  absl::Status StartWrites();  // of all that is gathered
+  void AwaitWrites(int left_max);
+  absl::Status WriteAll();
   absl::Status WriteFilesOfLead();
 
   FileIo& io_;
@@ -64,6 +68,8 @@ class RestoredLogs {
   UnfinishedRestore unfinished_;
   absl::flat_hash_map<TopicPartition, Log> logs_;
   uint64_t kept_bytes_ = 0, gathered_bytes_ = 0, bytes_since_checkpoint_ = 0;
+  int writes_under_way_ = 0;
+  absl::Status written_;  // the first error of a write; StartWrites starts none after it
 };
 
 }  // namespace slipstream

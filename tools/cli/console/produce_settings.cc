@@ -23,7 +23,7 @@ namespace {
 
 constexpr char kProducerFlag[] = "--producer-property";
 constexpr std::chrono::hours kDeliveryTimeoutOfLogDir{24};
-constexpr int32_t kGrownBatchBytes = 256 << 10;
+constexpr int32_t kGrownBatchBytes = 1'000'000;  // below the default of max.message.bytes
 constexpr char kCompressionFlag[] = "--compression-codec", kCompressionWithoutValue[] = "gzip";
 
 void AddDeliveryProperties(PropertyTable& table, ProducerConfig& config) {
@@ -78,7 +78,7 @@ void AddDeliveryProperties(PropertyTable& table, ProducerConfig& config) {
 void AddBatchProperties(PropertyTable& table, ProducerConfig& config) {
   table
       .AddBytes(bounded::kBatchSize,
-                "maximum size of a batch before compression; unless it is set, full batches grow to 256 KiB",
+                "maximum size of a batch before compression; unless it is set, full batches grow to 1 MB",
                 config.batch_size)
       .Flag("--batch-size")
       .Flag("--max-partition-memory-bytes");
