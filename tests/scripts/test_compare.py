@@ -224,7 +224,14 @@ class AppendsTest(unittest.TestCase):
         self.assertIn("1 of 4 are not met: appends-cpu", code)
         work = [*itertools.product([128], (64, 1024), (1, 16, 256, 1000)), (16384, 64, 1)]
         loads = [replicas.Load(is_durable, *each) for is_durable in (True, False) for each in work]
-        self.assertCountEqual(rounds, itertools.product(("this", "pebble", "tan"), loads))
+        with_tan = [("tan", load) for load in loads if load.partitions <= 16]
+        self.assertCountEqual(rounds, [*itertools.product(("this", "pebble"), loads), *with_tan])
+
+    def test_only_a_store_that_is_far_behind_sits_out(self):
+        for rate, expected in ((800, ["pebble", "tan", "pebble", "tan"]), (600, ["pebble", "tan", "pebble"]), (1600, ["pebble", "tan", "tan"])):
+            with mock.patch.dict(self.RATES, tan=rate):
+                _, _, rounds = self.run_appends("appends", "--only", "memory-64", "--who", "dragonboat", "--rounds", "2")
+            self.assertEqual([program for program, _ in rounds], expected)
 
     def test_the_page_shows_dragonboats_better_store(self):
         text = page_sections.SECTIONS["appends"].text(page_sections.Results(self.run_appends("appends")[1]))
