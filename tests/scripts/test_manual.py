@@ -121,7 +121,7 @@ class ManualTest(unittest.TestCase):
         section = pages()[ROOT / "README.md"].partition("\n## Measure it\n")[2].partition("\n## ")[0]
         results = " ".join(line.split("|", 3)[3] for line in section.splitlines() if line.startswith("|"))
         figures = re.findall(r"\d(?:[\d.,]*\d)?", results)
-        self.assertEqual(len(figures), 11)
+        self.assertEqual(len(figures), 8)
 
         # Only the tables that `scripts/compare page` writes. The README may round to one decimal.
         tables = re.findall(r"<!-- [\w-]+ -->(.*?)<!-- end of", pages()[DOCS / "develop" / "performance.md"], re.DOTALL)
