@@ -170,7 +170,7 @@ def clients(results: Results) -> str:
 def synced_rates(results: Results) -> str:
     rows = [[shape, brokers(results, shape, who), *results.cells(["MB/s", "CPU %", "CPU us/batch", "JIT %"], shape, who)]
             for shape in synced.CASE.shapes for who in LOADED_BROKERS]
-    caption = f"{synced.PARTITIONS} partitions, four producers. Each rate covers {synced.SECONDS} seconds; median of {synced.CASE.rounds} runs in turns."
+    caption = f"{synced.PARTITIONS} partitions, four producers. Each rate covers {synced.SECONDS} seconds; median of {synced.CASE.rounds}."
     return section("synced", caption, ["load", "brokers", "MB/s", "% CPU", "CPU for a batch, µs", "JIT %"], rows, text_columns=2)
 
 
